@@ -3,8 +3,8 @@
 use std::{net::SocketAddr, time::Duration};
 
 use anyhow::{Context as _, Result, ensure};
-use k8s_openapi::api::apps::v1::Deployment;
-use kube::api::{Patch, PatchParams};
+use k8s_openapi::api::{apps::v1::Deployment, core::v1::Pod};
+use kube::api::{ListParams, Patch, PatchParams};
 use orlop_crds::{
     AppService,
     app_service::AppServiceStatus,
@@ -265,6 +265,15 @@ impl ReleaseTarget {
         let status = deployment.and_then(|it| it.status).unwrap_or_default();
         let ready = status.ready_replicas.unwrap_or_default();
         Ok((status.replicas.unwrap_or_default(), ready))
+    }
+
+    /// Pods of a revision.
+    ///
+    /// # Errors
+    /// When the API server does not respond.
+    pub async fn pods(&self, revision: &str) -> Result<Vec<Pod>> {
+        let of_revision = ListParams::default().labels(&format!("orlop.dev/revision={revision}"));
+        Ok(self.namespace.api::<Pod>().list(&of_revision).await?.items)
     }
 
     /// Name of a revision's Deployment.

@@ -1,12 +1,15 @@
 //! Workers that follow the length of their queue.
 
-use std::time::Duration;
+use std::{pin::pin, time::Duration};
 
-use anyhow::{Context as _, Result, ensure};
-use futures::future::try_join_all;
+use anyhow::{Context as _, Result, bail, ensure};
+use futures::{TryStreamExt as _, future::try_join_all};
 use jiff::Timestamp;
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::Pod};
-use kube::api::ListParams;
+use kube::{
+    ResourceExt as _,
+    api::{ListParams, WatchEvent, WatchParams},
+};
 use orlop_crds::{WorkerPool, worker_pool::ScalingDecision};
 use orlop_suites::{
     JobQueue, TestNamespace, WAIT_MAX, documents, eventually, figure, figure_seconds, in_namespace,
@@ -23,6 +26,8 @@ const POOL: &str = "workers";
 /// `scale.max` in the fixture.
 const WORKERS_MAX: i32 = 6;
 const JOBS: usize = 2000;
+/// With the fixture's settings, a burst of 1,044 jobs needs all workers.
+const JOBS_FOR_MAXIMUM: usize = 1100;
 
 #[tokio::test]
 async fn workers_start_for_a_burst_with_one_write_and_stop_after_the_last_job() -> Result<()> {
@@ -44,6 +49,7 @@ async fn workers_start_for_a_burst_with_one_write_and_stop_after_the_last_job() 
 
 async fn a_burst_causes_one_write(namespace: &TestNamespace, queue: &JobQueue) -> Result<()> {
     let began = Timestamp::now();
+    let before = namespace.api::<WorkerPool>().get(POOL).await?;
     queue.publish(durations(JOBS)).await?;
     let published = Timestamp::now();
     eventually(WAIT_MAX, "as many workers as allowed", async || {
@@ -72,16 +78,48 @@ async fn a_burst_causes_one_write(namespace: &TestNamespace, queue: &JobQueue) -
         let is_deployment = write.resource == "deployments" && write.subresource.is_empty();
         is_deployment && write.name.starts_with(&prefix)
     });
-    // The operator reads the queue's length once a second. On a busy machine it may read it in the
-    // middle of the burst.
-    let seconds = usize::try_from(published.duration_since(began).as_secs())?;
+    // The operator may read the queue's length in the middle of the burst.
+    let earlier = decisions_below_maximum(namespace, &before).await?;
+    for decision in &earlier {
+        let seen = decision.ready.unwrap_or(0) + decision.unacknowledged.unwrap_or(0);
+        let is_partial = usize::try_from(seen)? < JOBS_FOR_MAXIMUM;
+        ensure!(is_partial, "too few workers: {decision:?}");
+    }
     ensure!(
-        !writes.is_empty() && writes.len() <= 1 + seconds,
-        "jobs were published for {seconds} s, and the Deployment was written by {writes:#?}"
+        !writes.is_empty() && writes.len() <= 1 + earlier.len(),
+        "after {earlier:#?} the Deployment was written by {writes:#?}"
     );
     figure("workers.burst-to-decision", decided.as_millis(), "ms");
     figure("workers.burst-to-done", done.as_millis(), "ms");
     Ok(())
+}
+
+/// The decisions for more workers after this version of the pool, up to the one for all workers.
+async fn decisions_below_maximum(
+    namespace: &TestNamespace,
+    since: &WorkerPool,
+) -> Result<Vec<ScalingDecision>> {
+    let version = since
+        .resource_version()
+        .context("the pool has no version")?;
+    let pools = namespace.api::<WorkerPool>();
+    let mut changes = pin!(pools.watch(&WatchParams::default(), &version).await?);
+    let mut decisions: Vec<ScalingDecision> = Vec::new();
+    while let Some(change) = changes.try_next().await? {
+        let pool = match change {
+            WatchEvent::Modified(pool) => pool,
+            WatchEvent::Error(error) => bail!("failed to watch the pool: {error:?}"),
+            _ => continue,
+        };
+        match pool.status.and_then(|status| status.scaling) {
+            Some(decision) if decision.desired == WORKERS_MAX => return Ok(decisions),
+            Some(decision) if decision.desired > decisions.last().map_or(0, |it| it.desired) => {
+                decisions.push(decision);
+            }
+            _ => (),
+        }
+    }
+    bail!("no version of the pool has {WORKERS_MAX} workers")
 }
 
 async fn every_job_was_done_once(queue: &JobQueue) -> Result<()> {

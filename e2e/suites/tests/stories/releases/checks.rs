@@ -1,15 +1,18 @@
 //! New revisions that do not become ready or fail a check.
 
-use std::time::Duration;
+use std::{net::SocketAddr, time::Duration};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
+use http::Request;
 use orlop_crds::release::{HoldReason, ReleasePhase};
-use orlop_suites::{ReleaseTarget, WAIT_MAX, figure_seconds, in_namespace, observe_for};
+use orlop_suites::{ReleaseTarget, WAIT_MAX, figure_seconds, in_namespace, observe_for, send};
 use serde_json::json;
 
 /// Time from the first to the last failed request. Three checks fail, one second apart, before the
 /// previous revision is selected again. Without that, all requests would fail until the end.
 const FAILURES_MAX: Duration = Duration::from_mins(1);
+/// Port of the pods in the fixture.
+const PORT: u16 = 3000;
 /// Time in which a wrong release of a revision that is held back would begin.
 const HELD_FOR: Duration = Duration::from_secs(10);
 
@@ -81,15 +84,17 @@ async fn a_revision_that_fails_a_check_before_the_switch_gets_no_requests() -> R
 async fn when_a_check_fails_after_the_switch_the_previous_revision_serves_again() -> Result<()> {
     in_namespace("check-after", async |namespace| {
         let check = json!({"name": "home", "when": "AfterSwitch", "http": {"path": "/"},
-            "count": 60, "failures": 3});
+            "count": 240, "failures": 3});
         let checked = json!({"drain": "90s", "keepOld": "10m", "preview": {"replicas": 1},
             "checks": [check]});
         let target = ReleaseTarget::start(namespace, &checked).await?;
         let first = target.active_revision().await?;
         let load = target.load().await?;
 
-        let failing_later = [("FAIL_AFTER_SECS", "30")];
-        target.declare("second", &failing_later, &checked).await?;
+        target.declare("second", &[], &checked).await?;
+        let release = target.in_phase(ReleasePhase::Draining).await?;
+        target.is_served(ReleaseTarget::NAME, "second").await?;
+        make_fail(&target, &release.to).await?;
         let hold = target.held(HoldReason::CheckFailed, WAIT_MAX).await?;
         ensure!(hold.instead == first, "{hold:?}");
         target.is_served(ReleaseTarget::NAME, "first").await?;
@@ -98,7 +103,7 @@ async fn when_a_check_fails_after_the_switch_the_previous_revision_serves_again(
         load.print("release.check-after");
         ensure!(
             load.has_response_of("second"),
-            "it failed before the switch"
+            "the second one never answered"
         );
         let others = load.lost().filter(|outcome| outcome.result != Ok(500));
         ensure!(others.count() == 0, "there were other failures: {load}");
@@ -110,4 +115,16 @@ async fn when_a_check_fails_after_the_switch_the_previous_revision_serves_again(
         Ok(())
     })
     .await
+}
+
+/// Makes all pods of a revision answer with 500.
+async fn make_fail(target: &ReleaseTarget, revision: &str) -> Result<()> {
+    for pod in target.pods(revision).await? {
+        let address = pod.status.and_then(|status| status.pod_ip);
+        let address = address.context("a pod has no address")?.parse()?;
+        let request = Request::post("/fail").body(String::new())?;
+        let status = send(SocketAddr::new(address, PORT), request).await?.status;
+        ensure!(status.is_success(), "{address} responds with {status}");
+    }
+    Ok(())
 }

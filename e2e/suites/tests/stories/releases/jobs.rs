@@ -129,9 +129,7 @@ async fn ended_before_its_pods_started(target: &ReleaseTarget, revision: &str) -
     let status = job(target).await?.status.unwrap_or_default();
     let ended = status.completion_time;
     let ended = ended.context("the migration did not succeed")?.0;
-    let of_revision = ListParams::default().labels(&format!("orlop.dev/revision={revision}"));
-    let pods = target.namespace.api::<Pod>();
-    let pods = pods.list(&of_revision).await?.items;
+    let pods = target.pods(revision).await?;
     ensure!(pods.len() == 3, "{revision} has {} pods", pods.len());
     for pod in pods {
         let created = pod.creation_timestamp().map_or(Timestamp::MIN, |it| it.0);
