@@ -4,11 +4,11 @@ use k8s_openapi::api::{
     apps::v1::Deployment,
     core::v1::{PodSpec, Service},
 };
-use orlop_crds::{AppPlatform, AppService};
-use orlop_plan::Object;
+use orlop_crds::{AppPlatform, AppService, Reason};
+use orlop_plan::{Kind, Object, ObjectName, Observed};
 use serde_json::{Value, json};
 
-use crate::render::{platform_objects, service_objects, store};
+use crate::render::{platform_objects, second_pass, service_objects, store};
 
 /// Objects of the services of an application, by the name of the component.
 fn services(components: &Value) -> Vec<(String, Vec<Object>)> {
@@ -159,4 +159,38 @@ fn a_script_can_be_run_and_a_probe_can_have_a_query() {
     assert_eq!(pod["volumes"][1]["configMap"]["defaultMode"], Value::Null);
     let probe = &pod["containers"][0]["readinessProbe"];
     assert_eq!(probe["httpGet"]["path"], "/health?deep=1&who=kubelet");
+}
+
+#[test]
+fn only_the_first_pods_wait_for_a_data_service() {
+    let service = json!({
+        "apiVersion": "orlop.dev/v1alpha1", "kind": "AppService", "metadata": {"name": "web"},
+        "spec": {"image": "acme/web:1", "port": 80, "uses": [{"name": "db", "database": {"name": "db"}}]},
+    });
+    let mut service: AppService = serde_json::from_value(service).unwrap();
+    store(&mut service.metadata);
+    let starts_pods = |observed: &Observed| {
+        let writes = second_pass(&service, observed).writes;
+        writes.iter().any(|it| it.target().kind == Kind::Deployment)
+    };
+    let unready = Observed {
+        existing: [ObjectName::new(Kind::DatabaseTier, "db")].into(),
+        ..Observed::default()
+    };
+    assert!(!starts_pods(&unready));
+    let cause = second_pass(&service, &unready).status.cause.unwrap();
+    assert_eq!(cause.reason, Reason::DependencyNotReady);
+    assert_eq!(
+        cause.detail,
+        "its first pods wait for DatabaseTier 'db' to be ready"
+    );
+
+    let mut stored = service_objects(&service);
+    assert!(stored.iter().any(|it| it.kind() == Kind::Deployment));
+    stored.retain(|it| it.kind() == Kind::ControllerRevision);
+    let without_deployment = Observed {
+        children: stored,
+        ..unready
+    };
+    assert!(starts_pods(&without_deployment));
 }

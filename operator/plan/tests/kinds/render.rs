@@ -4,8 +4,8 @@ use std::{fs, path::Path};
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use orlop_crds::{AppPlatform, AppService};
-use orlop_plan::{Images, Kind, Object, Observed, Plan, Reconcile, Settings, Write};
+use orlop_crds::{AppPlatform, AppService, AppServiceStatus};
+use orlop_plan::{Images, Kind, Object, Observed, Plan, Reconcile, Reconciler, Settings, Write};
 use serde::de::DeserializeOwned;
 
 use crate::pass::plan;
@@ -123,27 +123,39 @@ pub(crate) fn store(metadata: &mut ObjectMeta) {
 }
 
 pub(crate) fn service_objects(service: &AppService) -> Vec<Object> {
+    let used = Reconciler::new(service, &settings()).references();
+    let observed = Observed {
+        existing: used.iter().cloned().collect(),
+        ready: used.into_iter().collect(),
+        ..Observed::default()
+    };
+    created(second_pass(service, &observed))
+}
+
+/// The first pass records the revision, the second one creates its objects.
+pub(crate) fn second_pass(service: &AppService, observed: &Observed) -> Plan<AppServiceStatus> {
     let mut decided = service.clone();
-    // The first pass records the revision, the second one creates its objects.
-    decided.status = Some(first_pass(service).status);
-    created(first_pass(&decided))
+    decided.status = Some(pass(service, observed).status);
+    pass(&decided, observed)
 }
 
 pub(crate) fn platform_objects(platform: &AppPlatform) -> Vec<Object> {
-    created(first_pass(platform))
+    created(pass(platform, &Observed::default()))
 }
 
-fn first_pass<P: Reconcile>(object: &P) -> Plan<P::Status> {
-    let settings = Settings {
+fn pass<P: Reconcile>(object: &P, observed: &Observed) -> Plan<P::Status> {
+    plan(object, observed, &settings(), Timestamp::UNIX_EPOCH)
+}
+
+fn settings() -> Settings {
+    Settings {
         cluster_domain: "cluster.local".to_owned(),
         images: Images {
             edge: "acme/edge:1".to_owned(),
             api: "acme/api:1".to_owned(),
             ..Images::default()
         },
-    };
-    let observed = Observed::default();
-    plan(object, &observed, &settings, Timestamp::UNIX_EPOCH)
+    }
 }
 
 fn created<S>(plan: Plan<S>) -> Vec<Object> {

@@ -26,12 +26,11 @@ use k8s_openapi::{
 };
 use orlop_crds::{
     Reason,
-    app_service::{Use, UseTarget},
     job::Migrate,
     release::{ReleasePhase, ReleaseRecord, ReleaseStatus},
 };
 
-use super::{bindings, build, pod, validate::ValidatedService};
+use super::{build, first_start, pod, validate::ValidatedService};
 use crate::{
     Kind, ObjectName, Observed,
     kube::{diagnosis::Cause, labels},
@@ -246,22 +245,10 @@ pub(super) fn waits_for(
     if observed.pods.iter().any(runs_without_job) {
         return Some("a migration whose Job was deleted to end".to_owned());
     }
-    unready_data_service(service, observed)
-}
-
-/// A data service that the first revision uses and that is not ready yet. Later revisions do not
-/// wait: if a data service is unavailable for a moment, the Job retries.
-fn unready_data_service(service: &ValidatedService, observed: &Observed) -> Option<String> {
+    // Later revisions do not wait: if a data service is unavailable for a moment, the Job retries.
     let release = service.record.release.as_ref();
     let is_first = release.is_some_and(ReleaseStatus::is_first);
-    let used = service.spec.uses.iter().filter_map(Use::target);
-    let of_api = service.spec.api.iter().flat_map(bindings::targets_of_api);
-    let mut data_services = used
-        .chain(of_api)
-        .filter(|target| !matches!(target, UseTarget::Service(_)))
-        .map(bindings::object_name);
-    let unready = data_services.find(|name| is_first && !observed.ready.contains(name))?;
-    Some(format!("{} '{}' to be ready", unready.kind, unready.name))
+    first_start::unready_data_service(service, observed).filter(|_| is_first)
 }
 
 /// Name of the Job, and why the migration has not succeeded yet.

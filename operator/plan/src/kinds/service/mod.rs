@@ -4,6 +4,7 @@ mod api;
 mod bindings;
 mod build;
 mod checks;
+mod first_start;
 mod job_checks;
 mod migration;
 mod observation;
@@ -108,7 +109,11 @@ impl Reconcile for AppService {
         }
         job_checks::record_passed(&mut decision.record, service, observed);
         let is_migrated = |revision: &Revision| !observation.migrations.due.contains(revision);
-        let templates = templates(service, observed, &decision, is_migrated);
+        let awaited = first_start::waits_for(service, observed);
+        let templates = match awaited {
+            Some(_) => BTreeMap::new(),
+            None => templates(service, observed, &decision, is_migrated),
+        };
         let objects = build::objects(service, &decision, &templates, observed);
         let keep = keep(service, &decision, &objects, observed);
         let writes = if decision.record == known {
@@ -119,7 +124,7 @@ impl Reconcile for AppService {
         };
 
         let view = View::new(service, &decision, observed, now);
-        let (status, readiness) = (view.status(), view.readiness());
+        let (status, readiness) = (view.status(), view.readiness(awaited.as_deref()));
         let wakes = [
             decision.wake_at,
             next_while_starting(readiness.reason(), now),

@@ -131,9 +131,14 @@ impl<'a> View<'a> {
         record
     }
 
-    pub(super) fn readiness(&self) -> Readiness {
+    /// `awaited`: what the first revision waits for.
+    pub(super) fn readiness(&self, awaited: Option<&str>) -> Readiness {
         if let Some(missing) = self.missing_dependency() {
             return missing.into();
+        }
+        if let Some(awaited) = awaited {
+            let detail = format!("its first pods wait for {awaited}");
+            return self.own_cause(Reason::DependencyNotReady, detail).into();
         }
         let hold = self.decision.record.hold.as_ref();
         let release_held = hold.map(|hold| self.own_cause(Reason::ReleaseHeld, held(hold)));
