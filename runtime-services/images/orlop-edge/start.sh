@@ -24,4 +24,7 @@ printf 'resolver%s valid=%s;\nresolver_timeout 2s;\n' \
     "$servers" "${ORLOP_EDGE_RESOLVE_EVERY:-1s}" > /tmp/resolver.conf
 # It ends together with nginx, the first process of the container.
 /usr/local/bin/orlop-edge-metrics &
+# Each request allocates a buffer of 40 KiB. By default, malloc returns freed memory to the kernel
+# above 128 KiB, and requests it again for the next requests.
+export MALLOC_TRIM_THRESHOLD_=8388608
 exec /usr/sbin/nginx -e stderr -c "${ORLOP_EDGE_CONFIG:-/etc/orlop/edge/nginx.conf}"

@@ -5,10 +5,7 @@ use std::{collections::BTreeMap, env, fs, path::Path, process::Command};
 use jiff::Timestamp;
 use k8s_openapi::{
     ByteString,
-    api::{
-        apps::v1::DeploymentStatus,
-        core::v1::{ConfigMap, Secret},
-    },
+    api::{apps::v1::DeploymentStatus, core::v1::Secret},
 };
 use orlop_crds::{AppPlatform, Reason};
 use orlop_plan::{Images, Kind, Object, Observed, Plan, Settings};
@@ -75,13 +72,16 @@ fn object(objects: &[Object], kind: Kind) -> Value {
 
 /// `None` if the application is invalid.
 fn nginx_conf(platform: &AppPlatform) -> Option<String> {
+    files(platform)?.remove("nginx.conf")
+}
+
+fn files(platform: &AppPlatform) -> Option<BTreeMap<String, String>> {
     let objects = objects(platform, Vec::new());
     let mut configs = objects.into_iter().filter_map(|object| match object {
         Object::ConfigMap(config) => Some(*config),
         _ => None,
     });
-    let ConfigMap { data, .. } = configs.next()?;
-    data?.remove("nginx.conf")
+    configs.next()?.data
 }
 
 fn config(routes: &Value, edge: &Value) -> Directive {
@@ -187,6 +187,28 @@ fn forwarded_headers_are_those_of_trusted_proxies_only() {
     // A program that reads `X_Real_IP` as `X-Real-IP` would believe the client.
     let headers = http.all("proxy_set_header");
     assert!(headers.contains(&"X_Real_IP ".to_owned()), "{headers:?}");
+}
+
+#[test]
+fn a_direct_request_gets_the_headers_of_a_client_that_is_not_trusted() {
+    let platform = platform(&json!([{"name": "root", "path": "/"}]), &json!({}));
+    let files = files(&platform).unwrap();
+    let config = parse(&files["nginx.conf"]);
+    assert_eq!(server(&config, "").all("include"), ["direct-requests.conf"]);
+    let direct = parse(&files["direct-requests.conf"]);
+    let set = direct.block("if", "($orlop_is_direct)").all("set");
+    let maps = config.block("http", "").block.iter();
+    let maps: Vec<_> = maps.filter(|it| it.name() == "map").collect();
+    let is_direct = maps.iter().find(|it| it.words[2] == "$orlop_is_direct");
+    let absent = &is_direct.unwrap().words[1];
+    let by_trust = maps.iter().filter(|it| it.words[1] == "$orlop_is_trusted");
+    assert_eq!(by_trust.clone().count(), 9);
+    for map in by_trust {
+        let (variable, default) = (&map.words[2], map.all("default").concat());
+        assert!(set.contains(&format!("{variable} {default}")), "{set:?}");
+        let received = variable.replace("$orlop_", "$http_");
+        assert!(absent.contains(&received), "{received} is not in {absent}");
+    }
 }
 
 #[test]
@@ -400,8 +422,9 @@ fn nginx_accepts_the_configuration() {
         let mut platform = platform(&routes, &edge);
         let release = json!({"preview": preview});
         platform.spec.release = serde_json::from_value(release).unwrap();
-        let config = nginx_conf(&platform).unwrap();
-        fs::write(root.join("tmp/nginx.conf"), config).unwrap();
+        for (name, text) in files(&platform).unwrap() {
+            fs::write(root.join("tmp").join(name), text).unwrap();
+        }
         let tested = Command::new("chroot")
             .arg("--userspec=65532:65532")
             .arg(root)

@@ -46,8 +46,8 @@ pub(super) fn objects(platform: &ValidatedPlatform, observed: &Observed) -> Vec<
         return Vec::new();
     };
     let served = certificates::without_missing(edge, &name(platform), observed);
-    let config = nginx::config(platform, &served);
-    // The pods read both files only when they start.
+    let config = nginx::files(platform, &served);
+    // The pods read these files only when they start.
     let files = json!([config, certificates::fingerprint(edge, observed)]);
     let fingerprint = diff::fingerprint(&files);
     let mut objects: Vec<Object> = vec![
@@ -67,10 +67,10 @@ pub(super) fn name(platform: &ValidatedPlatform) -> String {
     platform.object_name(EDGE)
 }
 
-fn config_map(platform: &ValidatedPlatform, config: String) -> ConfigMap {
+fn config_map(platform: &ValidatedPlatform, files: BTreeMap<String, String>) -> ConfigMap {
     ConfigMap {
         metadata: metadata(platform),
-        data: Some(BTreeMap::from([("nginx.conf".to_owned(), config)])),
+        data: Some(files),
         ..ConfigMap::default()
     }
 }

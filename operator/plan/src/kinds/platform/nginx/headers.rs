@@ -4,16 +4,18 @@ use std::fmt::Write as _;
 
 use orlop_crds::edge::Edge;
 
-/// Headers of trusted proxies that services get. Each has the variable with the value that the edge
-/// sets otherwise, or an empty text to leave the header out.
+/// Value of a header that nginx does not send.
+const LEFT_OUT: &str = "''";
+
+/// Headers of trusted proxies that services get, each with the value that the edge sets otherwise.
 const FORWARDED: [(&str, &str); 9] = [
-    ("Forwarded", ""),
+    ("Forwarded", LEFT_OUT),
     ("X-Forwarded-For", "$realip_remote_addr"),
     ("X-Forwarded-Host", "$orlop_host"),
-    ("X-Forwarded-Port", ""),
-    ("X-Forwarded-Prefix", ""),
+    ("X-Forwarded-Port", LEFT_OUT),
+    ("X-Forwarded-Prefix", LEFT_OUT),
     ("X-Forwarded-Proto", "$scheme"),
-    ("X-Forwarded-Server", ""),
+    ("X-Forwarded-Server", LEFT_OUT),
     ("X-Real-IP", "$remote_addr"),
     ("X-Request-ID", "$request_id"),
 ];
@@ -41,6 +43,7 @@ pub(super) fn directives(edge: &Edge) -> String {
         declared => declared,
     });
     text += MAPS;
+    text += &is_direct();
     for (header, otherwise) in FORWARDED {
         text += &forwarded(header, otherwise);
     }
@@ -54,13 +57,43 @@ pub(super) fn directives(edge: &Edge) -> String {
             headers.push((header.to_owned(), format!("${}", variable(header))));
             // Many programs read `X_Real_IP` as `X-Real-IP`.
             let aliases = with_underscores(header).into_iter();
-            headers.extend(aliases.map(|alias| (alias, "''".to_owned())));
+            headers.extend(aliases.map(|alias| (alias, LEFT_OUT.to_owned())));
         }
         for (header, value) in headers {
             line(&mut text, &format!("{module}_set_header {header} {value};"));
         }
     }
     text
+}
+
+/// Directives of each server for requests without an upgrade and without a header in [`FORWARDED`].
+/// They set the results of the maps, which nginx then does not evaluate. This saves a fifth of its
+/// instructions for such a request.
+pub(super) fn for_direct_requests() -> String {
+    let forwarded =
+        FORWARDED.map(|(header, otherwise)| (format!("${}", variable(header)), otherwise));
+    let connection = [
+        ("$orlop_upgrade", LEFT_OUT),
+        ("$orlop_connection", "$orlop_reuse"),
+    ];
+    let connection = connection.map(|(name, value)| (name.to_owned(), value));
+    let mut text = "if ($orlop_is_direct) {\n".to_owned();
+    for (name, value) in connection.into_iter().chain(forwarded) {
+        line(&mut text, &format!("set {name} {value};"));
+    }
+    text + "}\n"
+}
+
+/// The map for the condition of [`for_direct_requests`].
+fn is_direct() -> String {
+    let forwarded = FORWARDED.map(|(header, _)| received(header)).concat();
+    format!(
+        "    map $http_upgrade{forwarded} $orlop_is_direct {{
+        default 0;
+        ''      1;
+    }}
+"
+    )
 }
 
 /// Variables:
@@ -112,31 +145,35 @@ fn trusted_proxies(ranges: &[&str]) -> String {
     text
 }
 
-/// The map for the value of one header in [`FORWARDED`].
+/// The maps for the value of one header in [`FORWARDED`].
 fn forwarded(header: &str, otherwise: &str) -> String {
     let (name, received) = (variable(header), received(header));
-    let otherwise = if otherwise.is_empty() {
-        "''"
-    } else {
-        otherwise
+    let by_trust = |trusted: &str| {
+        format!(
+            "    map $orlop_is_trusted ${name} {{
+        default {otherwise};
+        1       {trusted};
+    }}
+"
+        )
     };
+    if otherwise == LEFT_OUT {
+        return by_trust(&received);
+    }
     // Each proxy adds the address from which it got the request.
     let kept = if header == "X-Forwarded-For" {
         format!("\"{received}, $realip_remote_addr\"")
     } else {
         received.clone()
     };
-    format!(
+    let if_received = format!(
         "    map {received} ${name}_received {{
         default {kept};
         ''      {otherwise};
     }}
-    map $orlop_is_trusted ${name} {{
-        default {otherwise};
-        1       ${name}_received;
-    }}
 "
-    )
+    );
+    if_received + &by_trust(&format!("${name}_received"))
 }
 
 fn variable(header: &str) -> String {

@@ -15,6 +15,8 @@ mod routes;
 mod servers;
 mod upstreams;
 
+use std::collections::BTreeMap;
+
 use orlop_crds::edge::Edge;
 
 use self::cors::CorsPolicies;
@@ -27,7 +29,18 @@ pub(super) const HEALTH_PORT: i32 = 8081;
 /// Directory with a folder for each certificate's Secret.
 pub(super) const TLS_DIR: &str = "/etc/orlop/tls";
 
-pub(super) fn config(platform: &ValidatedPlatform, edge: &Edge) -> String {
+/// File that each server includes. An application can have hundreds of servers.
+const DIRECT_REQUESTS: &str = "direct-requests.conf";
+
+/// The files of the configuration by their names.
+pub(super) fn files(platform: &ValidatedPlatform, edge: &Edge) -> BTreeMap<String, String> {
+    BTreeMap::from([
+        ("nginx.conf".to_owned(), config(platform, edge)),
+        (DIRECT_REQUESTS.to_owned(), headers::for_direct_requests()),
+    ])
+}
+
+fn config(platform: &ValidatedPlatform, edge: &Edge) -> String {
     let routed = platform.routed();
     let policies = CorsPolicies::new(&routed, edge);
     let mut text = HEAD.to_owned();
@@ -76,6 +89,8 @@ fn health() -> String {
 /// overlap in a pipe.
 ///
 /// `$orlop_error` depends on the status first, so that other responses need no regular expression.
+///
+/// A request needs about 12 KiB besides its buffers, which `request_pool_size` allocates at once.
 ///
 /// A header of 32 KiB fits into a buffer of 40 KiB together with its name and the status line.
 const HEAD: &str = r#"daemon off;
@@ -129,6 +144,7 @@ http {
     server_tokens off;
     absolute_redirect off;
     underscores_in_headers on;
+    request_pool_size 16k;
     client_max_body_size 64m;
     client_header_timeout 30s;
     client_body_timeout 30s;

@@ -4,7 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use orlop_crds::edge::{EdgeTls, Route};
 
-use super::{PORT, TLS_DIR, TLS_PORT, argument, cors::CorsPolicies, lines, routes::locations};
+use super::{
+    DIRECT_REQUESTS, PORT, TLS_DIR, TLS_PORT, argument, cors::CorsPolicies, lines,
+    routes::locations,
+};
 use crate::kinds::platform::validate::Routed;
 
 /// Hosts with the same routes and the same certificate.
@@ -81,6 +84,7 @@ impl<'a> Server<'a> {
             directives.push(format!("ssl_certificate_key {};", file("tls.key")));
         }
         directives.push("set $orlop_route '';".to_owned());
+        directives.push(format!("include {DIRECT_REQUESTS};"));
         if self.routes.iter().all(|it| !path(it.route).is_empty()) {
             directives.push("location / { return 404; }".to_owned());
         }
