@@ -130,7 +130,7 @@ pub fn kinds() -> &'static [Kind] {
     &KINDS
 }
 
-/// One kind with its schema and its compiled rules.
+/// One kind with its schema and its rules.
 #[derive(Debug)]
 pub struct Kind {
     pub name: String,
@@ -160,7 +160,7 @@ impl Kind {
             plural: definition.spec.names.plural.clone(),
             schema,
             exact_integers,
-            rules: rules::Rules::compile(root),
+            rules: rules::Rules::of(root),
         })
     }
 

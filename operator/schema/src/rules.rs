@@ -1,6 +1,6 @@
 //! Evaluates the rules between fields, which are written in CEL.
 
-use std::fmt;
+use std::{fmt, sync::OnceLock};
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::JSONSchemaProps;
 use kube_cel::{CompiledSchema, Validator, compile_schema};
@@ -8,26 +8,18 @@ use serde_json::Value;
 
 use super::{Violation, ViolationKind, references::with_missing_names};
 
-/// The compiled rules of one kind.
+/// The rules of one kind. They are compiled when they are first used.
 pub(super) struct Rules {
-    compiled: CompiledSchema,
+    root: JSONSchemaProps,
+    compiled: OnceLock<CompiledSchema>,
     validator: Validator,
 }
 
 impl Rules {
-    /// A rule that does not compile rejects every manifest. A test compiles all rules.
-    #[expect(
-        clippy::expect_used,
-        reason = "a definition is plain data: it came from JSON and can be written as JSON"
-    )]
-    pub(super) fn compile(root: &JSONSchemaProps) -> Self {
-        let text = serde_json::to_string(root).expect("schema is plain data");
-        // In a rule with `optionalOldSelf`, `oldSelf` is an optional value for the API server. This
-        // library passes the plain value, or null.
-        let text = text.replace("oldSelf.hasValue()", "(oldSelf != null)");
-        let schema = serde_json::from_str(&text).expect("schema is plain data");
+    pub(super) fn of(root: &JSONSchemaProps) -> Self {
         Self {
-            compiled: compile_schema(&schema),
+            root: root.clone(),
+            compiled: OnceLock::new(),
             validator: Validator::new(),
         }
     }
@@ -46,7 +38,7 @@ impl Rules {
     fn violations(&self, manifest: &Value, before: Option<&Value>) -> Vec<Violation> {
         let result = self
             .validator
-            .validate_compiled(&self.compiled, manifest, before);
+            .validate_compiled(self.compiled(), manifest, before);
         result
             .err()
             .into_iter()
@@ -67,9 +59,19 @@ impl Rules {
             .collect()
     }
 
-    #[cfg(test)]
+    /// A rule that does not compile rejects every manifest. A test compiles all rules.
+    #[expect(
+        clippy::expect_used,
+        reason = "a definition is plain data: it came from JSON and can be written as JSON"
+    )]
     pub(super) fn compiled(&self) -> &CompiledSchema {
-        &self.compiled
+        self.compiled.get_or_init(|| {
+            let text = serde_json::to_string(&self.root).expect("schema is plain data");
+            // In a rule with `optionalOldSelf`, `oldSelf` is an optional value for the API server.
+            // This library passes the plain value, or null.
+            let text = text.replace("oldSelf.hasValue()", "(oldSelf != null)");
+            compile_schema(&serde_json::from_str(&text).expect("schema is plain data"))
+        })
     }
 }
 

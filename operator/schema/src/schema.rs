@@ -1,6 +1,6 @@
 //! The schema of a kind, as a tree of the few forms that the kinds use.
 
-use std::collections::BTreeMap;
+use std::{cell::RefCell, collections::BTreeMap};
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
     JSONSchemaProps, JSONSchemaPropsOrArray, JSONSchemaPropsOrBool, ValidationRule,
@@ -184,12 +184,27 @@ impl List {
     }
 }
 
+/// Hundreds of fields have the same few patterns, so each is compiled once.
+fn compiled(pattern: &str) -> Result<Regex, regex::Error> {
+    thread_local! {
+        static COMPILED: RefCell<BTreeMap<String, Regex>> = const { RefCell::new(BTreeMap::new()) };
+    }
+    COMPILED.with_borrow_mut(|known| {
+        if let Some(regex) = known.get(pattern) {
+            return Ok(regex.clone());
+        }
+        let regex = Regex::new(pattern)?;
+        known.insert(pattern.to_owned(), regex.clone());
+        Ok(regex)
+    })
+}
+
 impl Text {
     fn read(props: &JSONSchemaProps, field: &str) -> Result<Self, Unsupported> {
         let pattern = props
             .pattern
             .as_deref()
-            .map(Regex::new)
+            .map(compiled)
             .transpose()
             .map_err(|error| Unsupported::new(field, error.to_string()))?;
         let values = props
