@@ -10,7 +10,7 @@ use lexopt::{Arg, Error, Parser};
 
 use crate::arguments::{Help, Verb, choose};
 use crate::cargo::{self, Profile};
-use crate::cluster::Layout;
+use crate::cluster::{Layout, packages};
 use crate::progress::{Progress, print_result};
 use crate::{command, generate, go, up, workspace};
 
@@ -48,16 +48,23 @@ pub(crate) const VERB: Verb = Verb {
 #[derive(Clone, Copy)]
 struct Benchmark {
     name: &'static str,
+    /// Programs that work during a measurement are optimised, because they share two cores.
+    profile: Profile,
     build: fn(&Layout, Progress) -> anyhow::Result<Vec<OsString>>,
 }
 
 const EDGE: Benchmark = Benchmark {
     name: "edge",
-    build: |_, _| Ok(Vec::new()),
+    profile: Profile::ReleaseOf("orlop-fixture-revision"),
+    build: |_, progress| {
+        packages::ensure(&[("wrk", "/usr/bin/wrk")], progress)?;
+        Ok(Vec::new())
+    },
 };
 
 const RELEASE: Benchmark = Benchmark {
     name: "release",
+    profile: Profile::Release,
     build: |layout, progress| {
         let (controller, definitions) = go::rollouts(layout, progress)?;
         Ok(vec![
@@ -102,13 +109,16 @@ fn run(args: &Args) -> anyhow::Result<()> {
     let root = workspace::root();
     let layout = Layout::of_this_checkout()?;
     let progress = Progress::new();
-    // All programs are optimised, because they share two cores.
-    up::with_smallest_example(Profile::Release)?;
+    let Benchmark {
+        name,
+        profile,
+        build,
+    } = args.benchmark;
+    up::with_smallest_example(profile)?;
     let built = progress.step("compile the benchmark", || {
-        cargo::build(&root, &[(PROGRAM, PROGRAM)], Profile::Release)
+        cargo::build(&root, &[(PROGRAM, PROGRAM)], profile)
     })?;
 
-    let Benchmark { name, build } = args.benchmark;
     let tools = build(&layout, progress)?;
     let results = root.join("target/bench").join(name).with_extension("json");
     command::run_visibly(

@@ -17,6 +17,8 @@ const BUILD_LIMIT: Duration = Duration::from_mins(40);
 pub(crate) enum Profile {
     /// Compiles quickly, and shares compiled dependencies with the tests.
     Dev,
+    /// `Release` for the program of this name, and `Dev` for all others.
+    ReleaseOf(&'static str),
     Release,
 }
 
@@ -75,6 +77,13 @@ pub(crate) fn build(
         // is compiled once. There are no examples, but features of tests only count with this option.
         Profile::Dev => {
             cargo.args(["--workspace", "--examples"]);
+        }
+        Profile::ReleaseOf(optimised) => {
+            let mut built = build(root, programs, Profile::Dev)?;
+            if let Some(program) = programs.iter().find(|(_, name)| *name == optimised) {
+                built.extend(build(root, &[*program], Profile::Release)?);
+            }
+            return Ok(built);
         }
         Profile::Release => {
             cargo.arg("--release");

@@ -1,14 +1,14 @@
 //! The edge beside a plain nginx with upstream keep-alive, and releases under load.
 //!
-//! Both proxies lead to the same service and are measured in turn, so that other work of the machine
-//! affects both equally.
+//! Both proxies lead to the same service. The speed of a shared machine changes within seconds, so
+//! each round measures both for one second, and the result is the median of the rounds' ratios.
 
 mod plain_nginx;
 mod throughput;
 
-use std::{net::SocketAddr, time::Duration};
+use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use orlop_suites::{Load, RequestStream, TestNamespace, in_namespace, observe_for};
 
 use self::throughput::requests_per_second;
@@ -23,7 +23,7 @@ use crate::{
 #[derive(clap::Args)]
 pub(crate) struct Args {
     /// Measurements of each proxy
-    #[arg(long, default_value_t = 7)]
+    #[arg(long, default_value_t = 61)]
     rounds: usize,
     /// Connections that send requests at the same time
     #[arg(long, default_value_t = 32)]
@@ -36,8 +36,6 @@ pub(crate) struct Args {
     rate: u32,
 }
 
-/// Length of one measurement.
-const MEASURED_FOR: Duration = Duration::from_secs(5);
 /// Time in which the last old revision ends.
 const AFTER_THE_LAST: Duration = Duration::from_secs(30);
 const ORLOP: &str = "orlop";
@@ -60,14 +58,17 @@ async fn compare(args: &Args, app: &App, namespace: &TestNamespace) -> Result<Ve
     let [service, edge] = app.addresses().await?;
     let plain = plain_nginx::start(namespace, &app.edge(), service).await?;
     let (mut of_edge, mut of_plain) = (Vec::new(), Vec::new());
-    for _ in 0..args.rounds {
-        let measure =
-            |proxy: SocketAddr| requests_per_second(proxy, args.connections, MEASURED_FOR);
-        of_plain.push(measure(plain).await?);
-        of_edge.push(measure(edge).await?);
+    for round in 0..args.rounds {
+        let mut turns = [(plain, &mut of_plain), (edge, &mut of_edge)];
+        // Neither proxy is always the first.
+        turns.rotate_left(round % 2);
+        for (proxy, rates) in turns {
+            rates.push(requests_per_second(proxy, args.connections).await?);
+        }
     }
-    let (edge, plain) = (median(of_edge), median(of_plain));
-    ensure!(plain > 0.0, "the plain nginx has answered no request");
+    let shares = of_edge.iter().zip(&of_plain);
+    let shares: Vec<_> = shares.map(|(edge, plain)| 100.0 * edge / plain).collect();
+    let (edge, plain) = (quartile(&of_edge, 2), quartile(&of_plain, 2));
     let case = format!("GET requests over {} connections", args.connections);
     let row = |tool: &str, metric: &str, value, unit| Row {
         tool: tool.to_owned(),
@@ -79,7 +80,14 @@ async fn compare(args: &Args, app: &App, namespace: &TestNamespace) -> Result<Ve
     Ok(vec![
         row(ORLOP, "requests per second, median", edge, "/s"),
         row(PLAIN, "requests per second, median", plain, "/s"),
-        row(ORLOP, "share of the plain nginx", 100.0 * edge / plain, "%"),
+        row(
+            ORLOP,
+            "share of the plain nginx, median",
+            quartile(&shares, 2),
+            "%",
+        ),
+        row(ORLOP, "share, first quartile", quartile(&shares, 1), "%"),
+        row(ORLOP, "share, third quartile", quartile(&shares, 3), "%"),
     ])
 }
 
@@ -109,7 +117,12 @@ async fn release(args: &Args, app: &App) -> Result<Vec<Row>> {
     ])
 }
 
-fn median(mut values: Vec<f64>) -> f64 {
+/// The second quartile is the median.
+fn quartile(values: &[f64], number: usize) -> f64 {
+    let mut values = values.to_vec();
     values.sort_unstable_by(f64::total_cmp);
-    values.get(values.len() / 2).copied().unwrap_or_default()
+    values
+        .get(values.len() * number / 4)
+        .copied()
+        .unwrap_or_default()
 }

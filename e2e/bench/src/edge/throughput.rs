@@ -1,75 +1,47 @@
-//! As many requests as a proxy can answer.
+//! As many requests as a proxy can answer, measured by wrk.
 
 use std::{net::SocketAddr, time::Duration};
 
 use anyhow::{Context as _, Result, ensure};
-use futures::future::try_join_all;
-use tokio::{
-    io::{AsyncReadExt as _, AsyncWriteExt as _},
-    net::TcpStream,
-    time::{Instant, timeout},
-};
+use tokio::{process::Command, time::timeout};
 
-const REQUEST: &[u8] = b"GET / HTTP/1.1\r\nhost: bench\r\n\r\n";
-/// End of the response's header.
-const HEADER_END: &[u8] = b"\r\n\r\n";
-/// A proxy that works answers in milliseconds.
-const TIMEOUT: Duration = Duration::from_secs(10);
+/// wrk ends after a second.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Sends requests over each connection, one after the other, for the given time.
-pub(super) async fn requests_per_second(
-    proxy: SocketAddr,
-    connections: usize,
-    time: Duration,
-) -> Result<f64> {
-    let end = Instant::now() + time;
-    let counts = (0..connections).map(|_| tokio::spawn(requests_until(proxy, end)));
-    let counts = try_join_all(counts).await?;
-    let mut total = 0;
-    for count in counts {
-        total += count?;
-    }
-    Ok(f64::from(total) / time.as_secs_f64())
+/// Sends requests over each connection, one after the other, for a second.
+pub(super) async fn requests_per_second(proxy: SocketAddr, connections: usize) -> Result<f64> {
+    let wrk = Command::new("wrk")
+        .args(["--threads=1", "--duration=1s"])
+        .arg(format!("--connections={connections}"))
+        .arg(format!("http://{proxy}/"))
+        .kill_on_drop(true)
+        .output();
+    let output = timeout(TIMEOUT, wrk).await.context("wrk did not end")?;
+    let output = output.context("failed to start wrk")?;
+    let errors = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "wrk failed: {errors}");
+    rate(&String::from_utf8_lossy(&output.stdout))
 }
 
-async fn requests_until(proxy: SocketAddr, end: Instant) -> Result<u32> {
-    let mut stream = TcpStream::connect(proxy).await?;
-    stream.set_nodelay(true)?;
-    let mut buffer = Vec::new();
-    let mut count = 0;
-    while Instant::now() < end {
-        stream.write_all(REQUEST).await?;
-        let response = timeout(TIMEOUT, read_response(&mut stream, &mut buffer));
-        let closes = response.await.context("no response in time")??;
-        count += 1;
-        if closes {
-            stream = TcpStream::connect(proxy).await?;
-            stream.set_nodelay(true)?;
-        }
-    }
-    Ok(count)
+fn rate(report: &str) -> Result<f64> {
+    let has_failures = report.contains("Non-2xx") || report.contains("Socket errors");
+    ensure!(!has_failures, "requests failed: {report}");
+    let mut lines = report.lines();
+    let rate = lines.find_map(|line| line.strip_prefix("Requests/sec:"));
+    let rate: f64 = rate.context("wrk has printed no rate")?.trim().parse()?;
+    ensure!(rate > 0.0, "no request was answered: {report}");
+    Ok(rate)
 }
 
-/// Reads one response with a `Content-Length`. Returns whether the proxy closes the connection.
-async fn read_response(stream: &mut TcpStream, buffer: &mut Vec<u8>) -> Result<bool> {
-    buffer.clear();
-    loop {
-        ensure!(
-            stream.read_buf(buffer).await? > 0,
-            "the connection was closed"
-        );
-        let end = buffer
-            .windows(HEADER_END.len())
-            .position(|bytes| bytes == HEADER_END);
-        let Some(end) = end else { continue };
-        let header = String::from_utf8_lossy(&buffer[..end]).to_lowercase();
-        ensure!(header.starts_with("http/1.1 200"), "{header}");
-        let length = header
-            .lines()
-            .find_map(|line| line.strip_prefix("content-length: "));
-        let length: usize = length.context("the response has no length")?.parse()?;
-        if buffer.len() >= end + HEADER_END.len() + length {
-            return Ok(header.contains("connection: close"));
-        }
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rate_counts_only_if_all_requests_have_succeeded() {
+        let report = "Requests/sec:   8000.50\nTransfer/sec:      1.2MB\n";
+        assert_eq!(rate(report).unwrap().to_string(), "8000.5");
+        assert!(rate(&format!("  Non-2xx or 3xx responses: 3\n{report}")).is_err());
+        assert!(rate("Requests/sec:      0.00\n").is_err());
     }
 }

@@ -272,6 +272,8 @@ impl App {
             status.observed_generation == service.metadata.generation,
             "the status is of an older generation"
         );
+        let ready = status.ready_replicas.unwrap_or_default();
+        ensure!(ready > 0, "no replica is ready");
         let record = status.record;
         let phase = record.release.as_ref().map(|release| release.phase);
         let has_ended = matches!(phase, None | Some(ReleasePhase::Keeping));
