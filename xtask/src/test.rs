@@ -28,7 +28,8 @@ use crate::progress::Progress;
 use crate::stages::Stages;
 use crate::{go, images, up, workspace};
 
-/// Tests of the cluster that run side by side. They mostly wait for pods.
+/// Tests of the cluster that run side by side while the machine has capacity. More would need more
+/// CPU requests than the nodes have.
 const AT_ONCE: usize = 6;
 
 pub(crate) const VERB: Verb = Verb {

@@ -105,6 +105,8 @@ fn launch(records: &Path, log: &Path, program: &str) -> anyhow::Result<()> {
     let error = Command::new(executable)
         .args(arguments)
         .envs(super::proxy_exceptions())
+        // The components are Go programs with small heaps, which collect garbage very often.
+        .env("GOGC", "300")
         .stdout(log.try_clone()?)
         .stderr(log)
         .exec();

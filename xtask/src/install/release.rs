@@ -43,6 +43,9 @@ pub(super) fn install(
             remove_interrupted(tools)?;
             // The definitions may exist already, from an earlier release or from `kubectl apply`.
             helm.arg("--take-ownership");
+            // An unoptimised operator needs several times the processor time. With the chart's
+            // request, pods that start beside it would delay its passes by seconds.
+            helm.args(["--set-string", "resources.requests.cpu=300m"]);
         }
         command::run(&mut helm, HELM_LIMIT)
     })?;

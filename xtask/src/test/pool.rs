@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow};
 
-use super::machine;
+use super::machine::{Machine, STARTING_FOR};
 use super::output::{Output, tail};
 use crate::progress::Progress;
 use crate::{cargo, process_tree};
@@ -116,7 +116,7 @@ pub(crate) struct Pool {
     pub(crate) logs: PathBuf,
     pub(crate) progress: Progress,
     /// Whether another job may start.
-    has_capacity: fn() -> bool,
+    has_capacity: fn(&mut Machine, usize) -> bool,
 }
 
 impl Pool {
@@ -124,7 +124,7 @@ impl Pool {
         Self {
             logs,
             progress: Progress::new(),
-            has_capacity: machine::has_capacity,
+            has_capacity: Machine::has_capacity,
         }
     }
 
@@ -135,12 +135,16 @@ impl Pool {
         let mut waiting = VecDeque::from(jobs);
         let mut running: Vec<Running> = Vec::new();
         let mut outcomes = Vec::new();
+        let mut machine = Machine::new();
         let mut idle_wait_left = IDLE_WAIT_MAX;
         while !(waiting.is_empty() && running.is_empty()) {
             let ended = running.extract_if(.., Running::has_ended);
             outcomes.extend(ended.map(|ended| ended.outcome(self.progress)));
-            let is_allowed =
-                (self.has_capacity)() || (running.is_empty() && idle_wait_left.is_zero());
+            let starting = running
+                .iter()
+                .filter(|it| it.started.elapsed() < STARTING_FOR);
+            let is_allowed = (self.has_capacity)(&mut machine, starting.count())
+                || (running.is_empty() && idle_wait_left.is_zero());
             if running.len() < at_once
                 && is_allowed
                 && let Some(job) = waiting.pop_front()
@@ -247,7 +251,7 @@ mod tests {
 
     fn run_all(name: &str, jobs: Vec<Job>) -> Vec<Outcome> {
         let pool = Pool {
-            has_capacity: || true,
+            has_capacity: |_, _| true,
             ..Pool::new(std::env::temp_dir().join(format!("orlop-{name}-{}", std::process::id())))
         };
         let mut outcomes = pool.run(jobs, 2).unwrap();

@@ -60,17 +60,15 @@ fn selected(per_field: usize) -> Vec<Case> {
     cases
 }
 
-/// The last two fields of a case's path and the change. For example, `AppService
-/// spec.probes.liveness.httpGet.port: null` becomes `httpGet.port: null`. A name without such a path
-/// stays as it is.
+/// The last field of a case's path and the change. For example, `AppService
+/// spec.probes.liveness.httpGet.port: null` becomes `port: null`. A name without such a path stays
+/// as it is.
 fn field_and_change(name: &str) -> String {
     let parts = name.split_once(": ").and_then(|(place, change)| {
-        let fields: Vec<&str> = place.split_once(' ')?.1.split('.').collect();
-        // The fields of `spec` itself differ between the kinds.
-        let last = fields.len().checked_sub(2).filter(|start| *start > 0)?;
-        let last = fields[last..].join(".");
+        let (parent, last) = place.split_once(' ')?.1.rsplit_once('.')?;
         let last: String = last.chars().filter(|it| !it.is_ascii_digit()).collect();
-        Some(format!("{last}: {change}"))
+        // The fields of `spec` itself differ between the kinds.
+        parent.contains('.').then(|| format!("{last}: {change}"))
     });
     parts.unwrap_or_else(|| name.to_owned())
 }
