@@ -1,0 +1,18 @@
+apiVersion: orlop.dev/v1alpha1
+kind: AppService
+metadata:
+  name: shop-web
+  generation: 2
+  resourceVersion: "4711"
+  annotations:
+    release.orlop.dev/command: abort@5f6a7b8c9d#argocd-4711
+status:
+  observedGeneration: 2
+  conditions:
+  - type: Ready
+    status: "False"
+    reason: AwaitingPromotion
+    message: "web/Deployment/shop-web-5f6a7b8c9d: it is ready and waits to be promoted; run `orlop release promote`, or `orlop release abort`"
+  - {type: Reconciling, status: "True", reason: AwaitingPromotion}
+  - {type: Stalled, status: "False", reason: AwaitingPromotion}
+  release: {phase: Gated, from: 0a1b2c3d4e, to: 5f6a7b8c9d}
