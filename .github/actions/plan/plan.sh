@@ -3,9 +3,12 @@
 set -euo pipefail
 shopt -s inherit_errexit
 
+readonly UNDECLARED='The manifests omit a component with volumes that another tool has applied. That tool may destroy them'
+
 here=$(cd "$(dirname "$0")" && pwd)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
+manifests=()
 arguments=()
 
 main() {
@@ -19,12 +22,23 @@ main() {
     fi
     jq --raw-output '"has-changes=\(.hasChanges)\ndestroys-data=\(.destroysData)"' "$scratch/json" \
         >> "$GITHUB_OUTPUT"
-    publish
-    local destroys
+    local destroys undeclared
     destroys=$(jq .destroysData "$scratch/json")
-    if [ "$destroys" != false ] && [ "$ALLOW_DATA_LOSS" = false ]; then
-        fail 'the plan destroys data; set allow-data-loss if that is intended'
-    fi
+    undeclared=$(keeps_undeclared_data) || { show "$scratch/errors"; fail 'failed to render the manifests'; }
+    [ "$undeclared" = false ] || sed -i "1a\\\\n**$UNDECLARED.**" "$scratch/markdown"
+    publish
+    [ "$ALLOW_DATA_LOSS" = false ] || return 0
+    [ "$destroys" = false ] || fail 'the plan destroys data; set allow-data-loss if that is intended'
+    [ "$undeclared" = false ] || fail "$UNDECLARED; set allow-data-loss if that is intended"
+}
+
+# Prints whether a component with volumes stays although the manifests do not have it. `orlop` keeps the
+# fields of a tool that uses server-side apply, but that tool itself removes them.
+keeps_undeclared_data() {
+    "$ORLOP" render "${manifests[@]}" -o json 2> "$scratch/errors" | jq --slurpfile plan "$scratch/json" '
+        [.items[] | {kind, name: .metadata.name}, (.metadata.ownerReferences[]? | {kind, name})] as $declared |
+        $plan[0].components | any(
+            .change != "deleted" and .data.kept != [] and ({kind, name} | IN($declared[]) | not))'
 }
 
 fail() {
@@ -37,9 +51,9 @@ read_inputs() {
     [[ $FORCE_CONFLICTS =~ ^(true|false)$ ]] || fail 'force-conflicts must be true or false'
     [[ $ALLOW_DATA_LOSS =~ ^(true|false)$ ]] || fail 'allow-data-loss must be true or false'
     while read -r file; do
-        [ -z "$file" ] || arguments+=(-f "$file")
+        [ -z "$file" ] || manifests+=(-f "$file")
     done <<< "$FILES"
-    [ "${#arguments[@]}" -gt 0 ] || fail 'files must name a manifest'
+    [ "${#manifests[@]}" -gt 0 ] || fail 'files must name a manifest'
     [ -z "$NAMESPACE" ] || arguments+=("--namespace=$NAMESPACE")
     [ -z "$CONTEXT" ] || arguments+=("--context=$CONTEXT")
     [ "$FORCE_CONFLICTS" = false ] || arguments+=(--force-conflicts)
@@ -48,7 +62,7 @@ read_inputs() {
 # Writes the plan into the file with the name of its format. The exit code 2 means that it has changes.
 plan() {
     local status=0
-    "$ORLOP" plan "${arguments[@]}" -o "$1" > "$scratch/$1" 2> "$scratch/errors" || status=$?
+    "$ORLOP" plan "${manifests[@]}" "${arguments[@]}" -o "$1" > "$scratch/$1" 2> "$scratch/errors" || status=$?
     show "$scratch/errors"
     [ "$status" -eq 0 ] || [ "$status" -eq 2 ]
 }

@@ -4,7 +4,7 @@ module orlop.dev/e2e/delivery/lua
 go 1.26.1
 
 require (
-	github.com/yuin/gopher-lua v1.1.1
+	github.com/yuin/gopher-lua v1.1.2
 	layeh.com/gopher-json v0.0.0-20190114024228-97fed8db8427
 	sigs.k8s.io/yaml v1.6.0
 )
