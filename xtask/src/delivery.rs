@@ -33,15 +33,15 @@ const INSTALL_LIMIT: Duration = Duration::from_mins(10);
 /// Installs and builds the programs, and returns the variables for the tests.
 ///
 /// `ORLOP_OPENTOFU` is a folder with `bin/tofu` and the providers in `plugins`. `ORLOP_ARGOCD` is the
-/// program of `e2e/delivery/argocd`, and `ORLOP_ARGOCD_DEFINITIONS` the folder of its definitions.
+/// program of `e2e/delivery/argocd`, and `ORLOP_ARGOCD_SOURCE` the folder of Argo CD's module.
 pub(crate) fn prepare(layout: &Layout, progress: Progress) -> Result<Vec<(String, String)>> {
     packages::ensure(&[&OF_ACTION[..], &OF_SOAK].concat(), progress)?;
     let opentofu = opentofu(layout, progress)?;
-    let (argocd, definitions) = go::argocd(layout, progress)?;
+    let (argocd, source) = go::argocd(layout, progress)?;
     let variables = [
         ("ORLOP_OPENTOFU", opentofu),
         ("ORLOP_ARGOCD", argocd),
-        ("ORLOP_ARGOCD_DEFINITIONS", definitions),
+        ("ORLOP_ARGOCD_SOURCE", source),
     ];
     let text = |(name, path): (&str, PathBuf)| (name.to_owned(), path.display().to_string());
     Ok(variables.map(text).into())

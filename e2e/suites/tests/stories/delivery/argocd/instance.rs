@@ -1,6 +1,6 @@
 //! Argo CD on this machine, for the namespace of one test.
 
-use std::{fs, path::Path};
+use std::{env, fs, os::unix::fs::PermissionsExt as _, path::Path};
 
 use anyhow::{Context as _, Result, ensure};
 use kube::{
@@ -14,6 +14,10 @@ use tokio::process::{Child, Command};
 use crate::delivery::{Scratch, free_address, prepared, repository};
 
 const INTEGRATION: &str = "integrations/argocd";
+/// Variable with the folder of Argo CD's module.
+const SOURCE: &str = "ORLOP_ARGOCD_SOURCE";
+/// A script in that module that the repo server calls.
+const VERIFIER: &str = "git-verify-wrapper.sh";
 const APPLICATION: &str = "application";
 const REFRESH: &str = "argocd.argoproj.io/refresh";
 /// With `ARGOCD_FAKE_IN_CLUSTER`, this name means the cluster of `KUBECONFIG`.
@@ -202,7 +206,7 @@ impl<'a> ArgoCd<'a> {
 
 /// Installs the definitions of Argo CD, which stay, and its settings in the namespace.
 async fn configure(namespace: &TestNamespace) -> Result<()> {
-    let definitions = prepared("ORLOP_ARGOCD_DEFINITIONS")?;
+    let definitions = prepared(SOURCE)?.join("manifests/crds");
     for kind in ["application", "appproject"] {
         let file = definitions.join(format!("{kind}-crd.yaml"));
         let file = file.to_str().context("the path is not text")?;
@@ -296,10 +300,18 @@ fn spawn(namespace: &TestNamespace, scratch: &Scratch) -> Result<[Child; 3]> {
             .env("KUBECONFIG", namespace.cluster.kubeconfig());
         anyhow::Ok(command)
     };
+    let verifier = scratch.path(VERIFIER);
+    fs::copy(prepared(SOURCE)?.join("hack").join(VERIFIER), &verifier)?;
+    fs::set_permissions(&verifier, fs::Permissions::from_mode(0o755))?;
     let mut repos = part("argocd-repo-server")?;
     repos
+        .env(
+            "PATH",
+            format!("{}:{}", scratch.0.display(), env::var("PATH")?),
+        )
         .args([
             "--disable-tls",
+            "--client-ca-path=",
             "--address=127.0.0.1",
             "--metrics-address=127.0.0.1",
         ])
