@@ -49,6 +49,19 @@ const ROLLOUTS: Program = Program {
     package: "github.com/argoproj/argo-rollouts/cmd/rollouts-controller",
     sources: &[],
 };
+/// The application controller and the repo server of Argo CD, and its engine for scripts.
+const ARGOCD: Program = Program {
+    name: "argocd",
+    module: "delivery/argocd",
+    package: ".",
+    sources: &[".", "../lua"],
+};
+const ACTIONLINT: Program = Program {
+    name: "actionlint",
+    module: "delivery/actionlint",
+    package: "github.com/rhysd/actionlint/cmd/actionlint",
+    sources: &[],
+};
 
 /// Builds the components of the local Kubernetes, and helm, with which they share most packages.
 /// Returns a digest that changes with the components.
@@ -70,6 +83,18 @@ pub(crate) fn rollouts(layout: &Layout, progress: Progress) -> anyhow::Result<(P
         layout.bin().join(ROLLOUTS.name),
         source.join("manifests/crds"),
     ))
+}
+
+/// Returns Argo CD and the folder of its source.
+pub(crate) fn argocd(layout: &Layout, progress: Progress) -> anyhow::Result<(PathBuf, PathBuf)> {
+    build(layout, &[&ARGOCD], "build Argo CD", progress)?;
+    let source = source(layout, ARGOCD.module, "github.com/argoproj/argo-cd/v3")?;
+    Ok((layout.bin().join(ARGOCD.name), source))
+}
+
+pub(crate) fn actionlint(layout: &Layout, progress: Progress) -> anyhow::Result<PathBuf> {
+    build(layout, &[&ACTIONLINT], "build actionlint", progress)?;
+    Ok(layout.bin().join(ACTIONLINT.name))
 }
 
 /// The program of the containers that keep the namespaces of pods open. It is compiled from

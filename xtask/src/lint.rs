@@ -10,10 +10,10 @@ use std::time::Duration;
 use anyhow::ensure;
 
 use crate::arguments::{self, Help, Verb};
-use crate::cluster::packages;
+use crate::cluster::{Layout, packages};
 use crate::progress::Progress;
 use crate::stages::Stages;
-use crate::{cargo, command, workspace};
+use crate::{cargo, command, go, workspace};
 
 /// The first run of clippy checks all dependencies too.
 const CARGO_LIMIT: Duration = Duration::from_mins(20);
@@ -21,7 +21,7 @@ const QUICK_LIMIT: Duration = Duration::from_mins(1);
 
 pub(crate) const VERB: Verb = Verb {
     name: "lint",
-    about: "Check format, lints, dependencies, crate boundaries, scripts and chart",
+    about: "Check format, lints, dependencies, crate boundaries, scripts, workflows and chart",
     help: Some(Help {
         usage: "",
         arguments: &[],
@@ -40,6 +40,7 @@ fn run() -> anyhow::Result<()> {
     stages.run("crate boundaries", || boundaries::check(&root));
     stages.run("chart", || chart(&root));
     stages.run("shell scripts", || shell_scripts(&root));
+    stages.run("workflows", || workflows(&root));
     stages.run("gofmt", || gofmt(&root));
     stages.run("clippy", || {
         let scope = ["clippy", "--locked", "--workspace", "--all-targets"];
@@ -90,13 +91,16 @@ fn shell_scripts(root: &Path) -> anyhow::Result<()> {
     )
 }
 
+/// actionlint also runs shellcheck for the commands in workflows.
+fn workflows(root: &Path) -> anyhow::Result<()> {
+    let actionlint = go::actionlint(&Layout::of_this_checkout()?, Progress::new())?;
+    command::run(Command::new(actionlint).current_dir(root), QUICK_LIMIT)
+}
+
 /// `go vet` is missing, because it would also analyse all of Kubernetes for minutes.
 fn gofmt(root: &Path) -> anyhow::Result<()> {
     let mut gofmt = Command::new("gofmt");
-    let unformatted = command::output(
-        gofmt.args(["-l", "e2e/cluster"]).current_dir(root),
-        QUICK_LIMIT,
-    )?;
+    let unformatted = command::output(gofmt.args(["-l", "e2e"]).current_dir(root), QUICK_LIMIT)?;
     let files: Vec<_> = unformatted.split_whitespace().collect();
     ensure!(
         files.is_empty(),

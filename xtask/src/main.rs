@@ -2,9 +2,11 @@
 
 mod arguments;
 mod bench;
+mod build_images;
 mod cargo;
 mod cluster;
 mod command;
+mod delivery;
 mod down;
 mod generate;
 mod go;
@@ -32,7 +34,7 @@ use rustix::fs::Mode;
 /// Exit code for arguments that are not understood.
 const USAGE_ERROR: u8 = 2;
 
-const VERBS: [Verb; 10] = [
+const VERBS: [Verb; 11] = [
     up::VERB,
     down::VERB,
     generate::VERB,
@@ -40,6 +42,7 @@ const VERBS: [Verb; 10] = [
     bench::VERB,
     soak::VERB,
     lint::VERB,
+    build_images::VERB,
     kubectl::VERB,
     zone::VERB,
     cluster::LAUNCH,

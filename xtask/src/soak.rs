@@ -12,7 +12,7 @@ use crate::stages::Stages;
 use crate::test::{
     Job, Needs, Pool, Programs, Report, restart_of_broker, with_kubeconfig, with_services,
 };
-use crate::{released, up, workspace};
+use crate::{delivery, released, up, workspace};
 
 /// For one test. The longest ones take some hours.
 const LIMIT: Duration = Duration::from_hours(12);
@@ -26,6 +26,10 @@ pub(crate) const VERB: Verb = Verb {
             (
                 "complete",
                 "Every edited field, deleted object and manifest, and ten minutes at rest",
+            ),
+            (
+                "delivery",
+                "Argo CD, Terraform modules and the scripts for GitHub",
             ),
             (
                 "jobs",
@@ -67,8 +71,9 @@ struct Soak {
 
 type Prepare = fn(&Layout, Progress) -> Result<Vec<(String, String)>>;
 
-const SOAKS: [(&str, &Soak); 7] = [
+const SOAKS: [(&str, &Soak); 8] = [
     ("complete", &COMPLETE),
+    ("delivery", &DELIVERY),
     ("jobs", &JOBS),
     ("outages", &OUTAGES),
     ("releases", &RELEASES),
@@ -99,6 +104,12 @@ const COMPLETE: Soak = Soak {
         ("ORLOP_OBJECTS_PER_KIND", "1000000"),
         ("ORLOP_REST_SECS", "600"),
     ],
+    ..LIVE
+};
+
+const DELIVERY: Soak = Soak {
+    tests: &["stories::delivery::"],
+    prepare: delivery::prepare,
     ..LIVE
 };
 

@@ -22,11 +22,11 @@ pub(crate) use self::report::Report;
 pub(crate) use self::services::{restart_of_broker, with_services};
 use crate::arguments::{Help, Verb, choose, text};
 use crate::cargo::Profile;
-use crate::cluster::{self, Layout};
+use crate::cluster::{self, Layout, packages};
 use crate::parallel::both;
 use crate::progress::Progress;
 use crate::stages::Stages;
-use crate::{go, images, up, workspace};
+use crate::{delivery, go, images, up, workspace};
 
 /// Tests of the cluster that run side by side while the machine has capacity. More would need more
 /// CPU requests than the nodes have.
@@ -147,6 +147,7 @@ fn run_live(
     report: &mut Report,
 ) {
     let installed = report.step(stages, "install Orlop", || {
+        packages::ensure(&delivery::OF_ACTION, pool.progress)?;
         up::with_smallest_example(Profile::Dev)
     });
     if installed.is_none() {

@@ -190,14 +190,27 @@ impl Cluster {
         self.kubeconfig.parent().unwrap_or(Path::new("/"))
     }
 
-    async fn run(&self, command: Command, name: &str, within: Duration) -> Result<String> {
+    /// Runs a program with the kubeconfig of the administrator, and returns its standard output.
+    ///
+    /// # Errors
+    /// When it fails. The error holds what it printed to standard error.
+    pub async fn run(&self, command: Command, name: &str, within: Duration) -> Result<String> {
         let output = self.output(command, name, within).await?;
         let errors = String::from_utf8_lossy(&output.stderr);
         ensure!(output.status.success(), "{name} failed: {}", errors.trim());
         Ok(String::from_utf8_lossy(&output.stdout).into_owned())
     }
 
-    async fn output(&self, mut command: Command, name: &str, within: Duration) -> Result<Output> {
+    /// Like [`Self::run`], but also returns the output of a program that fails.
+    ///
+    /// # Errors
+    /// When it cannot be started or does not end in time.
+    pub async fn output(
+        &self,
+        mut command: Command,
+        name: &str,
+        within: Duration,
+    ) -> Result<Output> {
         command
             .env("KUBECONFIG", &self.kubeconfig)
             .kill_on_drop(true);

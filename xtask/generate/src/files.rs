@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail, ensure};
 use orlop_schema as schema;
 
-use crate::{benchmarks, reference};
+use crate::{argocd, benchmarks, reference, terraform};
 
 /// Folders that only contain generated files. Other files in them are removed.
 const FOLDERS: [&str; 3] = ["crds/yaml", "charts/orlop/files/crds", "docs/reference"];
@@ -71,6 +71,8 @@ fn files(root: &Path) -> anyhow::Result<BTreeMap<PathBuf, String>> {
     }
     files.insert("docs/reference/reasons.md".into(), reference::reasons());
     files.insert("docs/benchmarks.md".into(), benchmarks::page(root)?);
+    files.insert(argocd::CONFIG_MAP.into(), argocd::config_map(root)?);
+    files.extend(terraform::pages(root)?);
     Ok(files)
 }
 

@@ -1,8 +1,10 @@
 //! Writes the generated files of the repository. `cargo xtask gen` runs it.
 
+mod argocd;
 mod benchmarks;
 mod files;
 mod reference;
+mod terraform;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;

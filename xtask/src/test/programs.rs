@@ -15,6 +15,8 @@ use crate::command;
 const SUITES: &str = "e2e/suites";
 /// Names of the test programs there whose tests disturb or measure the whole cluster.
 const ALONE: &str = "alone";
+/// Folders below `e2e` with tests in Go.
+const GO_PACKAGES: [&str; 2] = ["cluster/certificates", "delivery/lua"];
 /// Compiling everything takes about ten minutes on two idle cores.
 const BUILD_LIMIT: Duration = Duration::from_mins(40);
 /// Programs list their tests at once.
@@ -57,21 +59,19 @@ impl Programs {
         })
     }
 
-    /// One job for each program with unit tests, and one for the tests in Go.
+    /// One job for each program with unit tests, and one for each package with tests in Go.
     pub(super) fn unit_tests(&self, layout: &Layout) -> Vec<Job> {
         let programs = self.all.iter().filter(|program| !self.is_live(program));
         let mut jobs: Vec<_> = programs.map(|program| self.job(program, None)).collect();
-        jobs.push(Job {
-            program: "e2e/cluster/certificates".to_owned(),
+        jobs.extend(GO_PACKAGES.map(|package| Job {
+            program: format!("e2e/{package}"),
             test: None,
             executable: "go".into(),
-            arguments: ["test", "-trimpath", "./certificates"]
-                .map(str::to_owned)
-                .into(),
-            folder: layout.modules().join("cluster"),
+            arguments: ["test", "-trimpath", "-count=1"].map(str::to_owned).into(),
+            folder: layout.modules().join(package),
             variables: vec![("CGO_ENABLED".to_owned(), "0".into())],
             limit: TEST_LIMIT,
-        });
+        }));
         jobs
     }
 

@@ -9,6 +9,7 @@ mod data_tier;
 mod database;
 mod deleted_objects;
 mod deletion;
+mod delivery;
 mod edge;
 mod edited_fields;
 mod external_database;
