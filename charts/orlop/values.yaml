@@ -73,6 +73,42 @@ metrics:
     interval: 30s
     # -- Labels by which Prometheus selects it.
     labels: {}
+  podMonitor:
+    # -- Create PodMonitors for the edges, APIs, workers, brokers and services of applications.
+    enabled: false
+    # -- Interval of their requests.
+    interval: 30s
+    # -- Labels by which Prometheus selects them.
+    labels: {}
+  prometheusRule:
+    # -- Create a PrometheusRule with the alerts. It needs both kinds of monitors.
+    enabled: false
+    # -- Labels by which Prometheus selects it.
+    labels: {}
+    # -- Names of alerts that are left out.
+    disabled: []
+    # -- Address at which docs/alerts.md is published, for the annotation `runbook_url`.
+    runbookUrl: ""
+    # -- Time for which a problem lasts before its alert fires.
+    forSeconds: 300
+    # -- Largest percentage of an API's responses with a status of 500 or more.
+    errorPercent: 5
+    # -- Longest time in which an API answers 95% of its requests.
+    latencySeconds: 0.5
+    # -- Longest wait of a job in an outbox or a queue.
+    backlogSeconds: 300
+    # -- Longest duration of a release.
+    releaseSeconds: 7200
+  dashboards:
+    # -- Create a ConfigMap with the dashboards for Grafana.
+    enabled: false
+    # -- Its namespace. Empty means that of the release.
+    namespace: ""
+    # -- Labels by which Grafana's sidecar selects it.
+    labels:
+      grafana_dashboard: "1"
+    # -- Its annotations, for example the folder.
+    annotations: {}
 
 serviceAccount:
   # -- Name of the ServiceAccount. Empty means the name of the operator's Deployment.

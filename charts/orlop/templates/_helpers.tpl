@@ -10,6 +10,16 @@
 {{ include "orlop.fullname" . }}-operator
 {{- end -}}
 
+{{/* Also the label `job` of the operator's metrics. */}}
+{{- define "orlop.metricsService" -}}
+{{ include "orlop.operator" . }}-metrics
+{{- end -}}
+
+{{/* `helm upgrade --reuse-values` ignores the defaults that a newer chart has added. */}}
+{{- define "orlop.missing" -}}
+metrics.{{ . }} is missing; set it, or upgrade with --reset-then-reuse-values instead of --reuse-values
+{{- end -}}
+
 {{- define "orlop.serviceAccount" -}}
 {{ .Values.serviceAccount.name | default (include "orlop.operator" .) }}
 {{- end -}}

@@ -1,7 +1,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "orlop.operator" . }}-metrics
+  name: {{ include "orlop.metricsService" . }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "orlop.labels" . | nindent 4 }}
 spec:

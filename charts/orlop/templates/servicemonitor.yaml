@@ -16,5 +16,7 @@ spec:
   endpoints:
   - port: http
     interval: {{ .interval }}
+    # The label `namespace` of an object's metrics is that of the object, not that of the operator.
+    honorLabels: true
 {{- end }}
 {{- end }}

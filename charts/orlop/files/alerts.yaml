@@ -1,0 +1,174 @@
+# Alerts. Each has a runbook in docs/alerts.md and a fault in e2e/suites/tests/alone/monitoring.
+# templates/prometheusrule.yaml replaces the variables.
+#
+# Every replica of the operator reports every object, so these metrics are aggregated by `min` or
+# `max`. No alert has a label that changes while its problem lasts, because that restarts `for`.
+
+- alert: OrlopOperatorDown
+  expr: |-
+    absent(leader_election_master_status{${operator}, namespace="${operatorNamespace}"} == 1)
+  for: ${forSeconds}s
+  labels: {severity: critical, namespace: "${operatorNamespace}"}
+  annotations:
+    summary: No operator is the leader.
+    description: Applications keep running, but they are not released, scaled or repaired.
+
+- alert: OrlopReconcileFailing
+  expr: |-
+    sum by (namespace, controller) (
+      rate(controller_runtime_reconcile_errors_total{${operator}}[${window}])
+    ) > 0
+  for: ${rateForSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: Passes of the operator fail.
+    description: Passes of the controller {{ $labels.controller }} fail again and again.
+
+- alert: OrlopTargetDown
+  expr: |-
+    min by (namespace, application, component) (
+      up{job=~"orlop-(api|broker|edge|service|worker)", ${watched}}
+    ) == 0
+  for: ${forSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: Prometheus cannot read the metrics of a pod.
+    description: >-
+      A pod of {{ $labels.application }}/{{ $labels.component }} in namespace
+      {{ $labels.namespace }} does not answer. Alerts that need its metrics cannot fire.
+
+- alert: OrlopApplicationNotReady
+  expr: |-
+    min by (namespace, application) (
+      orlop_status_ready{${operator}, ${watched}, reason!~"AwaitingPromotion|Draining|Migrating|ReleaseHeld"}
+    ) == 0
+  for: ${forSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: An application is not ready.
+    description: >-
+      {{ $labels.application }} is not ready. `orlop why {{ $labels.application }} -n
+      {{ $labels.namespace }}` names the cause.
+
+- alert: OrlopReleaseHeld
+  expr: |-
+    max by (namespace, application, component, reason) (
+      orlop_status_release_held{${operator}, ${watched}, reason!~"Aborted|Undone"}
+    ) == 1
+  for: ${forSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: A release has failed.
+    description: >-
+      The declared revision of {{ $labels.application }}/{{ $labels.component }} in namespace
+      {{ $labels.namespace }} is held back: {{ $labels.reason }}.
+
+- alert: OrlopReleaseSlow
+  expr: |-
+    time() - max by (namespace, application, component) (
+      orlop_status_release_start_time_seconds{${operator}, ${watched}, phase!~"Draining|Keeping"}
+    ) > ${releaseSeconds}
+  labels: {severity: info}
+  annotations:
+    summary: A release has not switched to its new revision.
+    description: >-
+      The release of {{ $labels.application }}/{{ $labels.component }} in namespace
+      {{ $labels.namespace }} began {{ $value | humanizeDuration }} ago.
+
+- alert: OrlopEdgeErrors
+  expr: |-
+    sum by (namespace, application, route) (
+      rate(orlop_edge_errors_total{job="orlop-edge", ${watched}}[${window}])
+    ) > 0.1
+  for: ${rateForSeconds}s
+  labels: {severity: critical}
+  annotations:
+    summary: A service does not answer the edge.
+    description: >-
+      The edge of {{ $labels.application }} in namespace {{ $labels.namespace }} answers
+      {{ printf "%.1f" $value }} requests per second for {{ $labels.route }} with 502 or 504.
+
+- alert: OrlopApiErrors
+  expr: |-
+    100 * sum by (namespace, application, component) (
+      rate(http_requests_total{job="orlop-api", ${watched}, status=~"5.."}[${window}])
+    ) / sum by (namespace, application, component) (
+      rate(http_requests_total{job="orlop-api", ${watched}}[${window}])
+    ) > ${errorPercent}
+  for: ${rateForSeconds}s
+  labels: {severity: critical}
+  annotations:
+    summary: Requests to an API fail.
+    description: >-
+      {{ printf "%.1f" $value }}% of the requests to {{ $labels.application }}/{{ $labels.component }}
+      in namespace {{ $labels.namespace }} fail.
+
+- alert: OrlopApiSlow
+  expr: |-
+    histogram_quantile(0.95, sum by (namespace, application, component, le) (
+      rate(http_request_duration_seconds_bucket{job="orlop-api", ${watched}}[${window}])
+    )) > ${latencySeconds}
+  for: ${rateForSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: An API answers slowly.
+    description: >-
+      5% of the requests to {{ $labels.application }}/{{ $labels.component }} in namespace
+      {{ $labels.namespace }} take longer than {{ $value | humanizeDuration }}.
+
+- alert: OrlopCacheBypassed
+  expr: |-
+    min by (namespace, application, component) (
+      orlop_api_cache_trusted{job="orlop-api", ${watched}}
+    ) == 0
+  for: ${forSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: An API does not use its cache.
+    description: >-
+      {{ $labels.application }}/{{ $labels.component }} in namespace {{ $labels.namespace }} reads
+      all rows from its database.
+
+- alert: OrlopEventsDelayed
+  expr: |-
+    max by (namespace, application, component) (
+      orlop_api_outbox_oldest_age_seconds{job="orlop-api", ${watched}}
+    ) > ${backlogSeconds}
+  labels: {severity: warning}
+  annotations:
+    summary: An API cannot publish its events.
+    description: >-
+      An event of {{ $labels.application }}/{{ $labels.component }} in namespace
+      {{ $labels.namespace }} has waited for {{ $value | humanizeDuration }}.
+
+# A queue that never had a consumer has no count of acknowledgements, so the rate is no divisor.
+- alert: OrlopQueueBacklog
+  expr: |-
+    max by (namespace, application, component, queue) (
+      rabbitmq_detailed_queue_messages_ready{job="orlop-broker", ${watched}, queue!~".+[.](dead|retry[.][0-9]+)"}
+    ) > 0
+    unless max by (namespace, application, component, queue) (
+      rabbitmq_detailed_queue_messages_ready{job="orlop-broker", ${watched}}
+    ) <= ${backlogSeconds} * sum by (namespace, application, component, queue) (
+      rate(rabbitmq_detailed_queue_messages_acked_total{job="orlop-broker", ${watched}}[${window}])
+    )
+  for: ${rateForSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: Workers do not keep up with a queue.
+    description: >-
+      {{ printf "%.0f" $value }} jobs wait in the queue {{ $labels.queue }} of
+      {{ $labels.application }} in namespace {{ $labels.namespace }}.
+
+- alert: OrlopDeadLetters
+  expr: |-
+    max by (namespace, application, component, queue) (
+      rabbitmq_detailed_queue_messages_ready{job="orlop-broker", ${watched}, queue=~".+[.]dead"}
+    ) > 0
+  for: ${forSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: Jobs have failed in all attempts.
+    description: >-
+      {{ printf "%.0f" $value }} jobs are in the queue {{ $labels.queue }} of
+      {{ $labels.application }} in namespace {{ $labels.namespace }}.
