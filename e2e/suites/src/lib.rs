@@ -33,6 +33,7 @@ pub mod process;
 mod readiness;
 mod registry;
 mod release_target;
+mod shop;
 mod zones;
 
 use std::{env, str::FromStr, time::Duration};
@@ -55,6 +56,7 @@ pub use operator::{OPERATOR_NAMESPACE, Operator};
 pub use readiness::{Readiness, ensure_explained, readiness, ready_object, wait_for_reason};
 pub use registry::EmptyRegistry;
 pub use release_target::ReleaseTarget;
+pub use shop::{Shop, Visits};
 
 /// Prints a measured figure, which the runner repeats in its report.
 pub fn figure(name: &str, value: impl std::fmt::Display, unit: &str) {

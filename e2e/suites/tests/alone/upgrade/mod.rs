@@ -1,7 +1,5 @@
 //! An upgrade of the operator from the first release, while the shop example is in use.
 
-mod shop;
-
 use std::{
     collections::BTreeMap,
     env, iter,
@@ -15,13 +13,11 @@ use futures::future::join;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::{ResourceExt as _, api::ListParams};
 use orlop_suites::{
-    CacheClient, Cluster, JobQueue, Load, OPERATOR_NAMESPACE, Operator, RequestStream,
-    TestNamespace, WAIT_MAX, document, figure_seconds, fixture, in_namespace, observe_for,
+    CacheClient, Cluster, JobQueue, Load, OPERATOR_NAMESPACE, Operator, RequestStream, Shop,
+    TestNamespace, Visits, WAIT_MAX, document, figure_seconds, fixture, in_namespace, observe_for,
     ready_object,
 };
 use tokio::time::Instant;
-
-use self::shop::{Shop, Visits};
 
 /// Chart of the released version in a checkout of its sources.
 const RELEASED_CHART: &str = "ORLOP_RELEASED_CHART";
@@ -128,7 +124,7 @@ async fn nothing_is_lost(
     visits: &Visits,
     jobs: &JobQueue,
 ) -> Result<()> {
-    visits.print();
+    visits.print("upgrade");
     shop.has_everything(visits).await?;
     let mut keys = cache(namespace).await?;
     for key in 0..KEYS {

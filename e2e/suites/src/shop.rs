@@ -8,24 +8,26 @@ use std::{
 
 use anyhow::{Context as _, Result, ensure};
 use http::Request;
-use orlop_suites::{Response, TestNamespace, WAIT_MAX, eventually, figure, get, send};
 use serde_json::{Value, json};
 use tokio::time::interval;
 
+use crate::{Response, TestNamespace, WAIT_MAX, eventually, figure, get, send};
+
 /// Interval of the orders and reads.
 const VISIT_EVERY: Duration = Duration::from_millis(500);
-/// The mailer stores the last thousand mails. Eight minutes are enough for an upgrade.
+/// The mailer stores the last thousand mails. Eight minutes are enough for an upgrade or a fault.
 const VISITS_MAX: usize = 960;
 
-pub(super) struct Shop {
-    pub(super) edge: SocketAddr,
+/// The shop's API, with a product and a customer.
+pub struct Shop {
+    pub edge: SocketAddr,
     customer: String,
     product: String,
 }
 
 /// Results of the customers' requests.
 #[derive(Default)]
-pub(super) struct Visits {
+pub struct Visits {
     /// Ids of the orders that the API has confirmed.
     orders: Vec<String>,
     /// Reads that the cache has answered.
@@ -34,7 +36,7 @@ pub(super) struct Visits {
 }
 
 impl Shop {
-    pub(super) async fn open(namespace: &TestNamespace) -> Result<Self> {
+    pub async fn open(namespace: &TestNamespace) -> Result<Self> {
         let edge = namespace.edge_address("shop").await?;
         // A node may learn the edge's address later than the application is ready.
         eventually(WAIT_MAX, "the page responds", async || {
@@ -53,7 +55,7 @@ impl Shop {
     }
 
     /// Orders and reads a product again and again until `is_over` is set.
-    pub(super) async fn visit(&self, is_over: &AtomicBool) -> Visits {
+    pub async fn visit(&self, is_over: &AtomicBool) -> Visits {
         let mut visits = Visits::default();
         let mut ticks = interval(VISIT_EVERY);
         for _ in 0..VISITS_MAX {
@@ -71,7 +73,7 @@ impl Shop {
                 Err(error) => visits.failures.push(format!("read: {error:#}")),
             }
         }
-        let failure = format!("the upgrade took longer than {VISITS_MAX} visits");
+        let failure = format!("the test took longer than {VISITS_MAX} visits");
         visits.failures.push(failure);
         visits
     }
@@ -91,7 +93,7 @@ impl Shop {
     }
 
     /// Checks that no request has failed, and that each order is stored and has its mail.
-    pub(super) async fn has_everything(&self, visits: &Visits) -> Result<()> {
+    pub async fn has_everything(&self, visits: &Visits) -> Result<()> {
         let Visits {
             orders,
             hits,
@@ -114,9 +116,9 @@ impl Shop {
 }
 
 impl Visits {
-    pub(super) fn print(&self) {
-        figure("upgrade.orders", self.orders.len(), "orders");
-        figure("upgrade.cached-reads", self.hits, "reads");
+    pub fn print(&self, name: &str) {
+        figure(&format!("{name}.orders"), self.orders.len(), "orders");
+        figure(&format!("{name}.cached-reads"), self.hits, "reads");
     }
 }
 
