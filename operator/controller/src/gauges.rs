@@ -1,5 +1,7 @@
 //! Gauges that are computed when the metrics are read.
 
+mod status;
+
 use std::{
     fmt::{self, Debug},
     sync::Arc,
@@ -14,6 +16,7 @@ use prometheus_client::{
     metrics::MetricType,
 };
 
+use self::status::StatusGauges;
 use crate::{
     informers::{Informers, Queues},
     key::ObjectKey,
@@ -83,6 +86,8 @@ impl Collector for Gauges {
             "Releases by phase",
             phases,
         )?;
+
+        StatusGauges::of(&self.informers).encode(&mut encoder)?;
 
         let brokers = self.informers.store::<BrokerTier>().all();
         let dead_letters = messages(&brokers, |status| &status.dead_letters);

@@ -14,6 +14,8 @@ use prometheus_client::{
     registry::{Registry, Unit},
 };
 
+use crate::{kinds::Primary, release_metrics};
+
 /// Bucket bounds in seconds: from a pass without changes to the deadline of a request.
 const SECONDS: [f64; 16] = [
     0.0005, 0.001, 0.002, 0.003, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0,
@@ -149,9 +151,27 @@ impl Metrics {
     }
 
     pub(crate) fn register(&self, registry: &mut Registry) {
+        macro_rules! start_at_zero {
+            ($($kind:ident),*) => { $(self.start_at_zero::<orlop_crds::$kind>();)* };
+        }
+        orlop_crds::for_each_kind!(start_at_zero);
         self.register_reconciles(registry);
         self.register_queues(registry);
         self.register_own(registry);
+    }
+
+    /// Creates the series of rare events. Prometheus sees no increase in a series that starts at 1.
+    fn start_at_zero<K: Primary>(&self) {
+        let (controller, kind) = (K::controller(), K::KIND.as_str());
+        let label = ControllerLabel { controller };
+        self.reconcile_errors.get_or_create_owned(&label);
+        if K::releases(&K::Status::default()).is_some() {
+            self.switch_time.get_or_create_owned(&ReleaseLabel { kind });
+            for outcome in release_metrics::OUTCOMES {
+                let labels = OutcomeLabels { kind, outcome };
+                self.release_time.get_or_create_owned(&labels);
+            }
+        }
     }
 
     fn register_reconciles(&self, registry: &mut Registry) {

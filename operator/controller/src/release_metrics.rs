@@ -8,6 +8,12 @@ use crate::{
     metrics::{Metrics, OutcomeLabels, ReleaseLabel},
 };
 
+const SERVED: &str = "served";
+const HELD: &str = "held";
+const SUPERSEDED: &str = "superseded";
+/// Values of the label `outcome`.
+pub(crate) const OUTCOMES: [&str; 3] = [SERVED, HELD, SUPERSEDED];
+
 /// Records the switch and the release that end with the status `after`.
 pub(crate) fn record_releases<K: Primary>(
     metrics: &Metrics,
@@ -55,11 +61,11 @@ fn release(
     }
     let is_held = after.hold.as_ref().map(|hold| &hold.revision) == Some(&release.to);
     let outcome = if is_held && before.hold != after.hold {
-        "held"
+        HELD
     } else if after.active_revision.as_ref() == Some(&release.to) {
-        "served"
+        SERVED
     } else {
-        "superseded"
+        SUPERSEDED
     };
     let begun = release.begun.as_ref();
     let begun = begun.map_or(release.since.0, |begun| begun.0);
@@ -74,6 +80,7 @@ fn seconds(since: Timestamp, now: Timestamp) -> f64 {
 #[cfg(test)]
 mod tests {
     use orlop_crds::release::{Hold, HoldReason};
+    use prometheus_client::{encoding::text, registry::Registry};
     use serde_json::json;
 
     use super::*;
@@ -103,6 +110,17 @@ mod tests {
         let kept = record("new", Some(("Keeping", "new")));
         assert_eq!(switch(&after, &kept, now()), None);
         assert_eq!(release(&after, &kept, now()), None);
+    }
+
+    #[test]
+    fn releases_are_counted_from_zero() {
+        let mut registry = Registry::default();
+        Metrics::new().register(&mut registry);
+        let mut lines = String::new();
+        text::encode(&mut lines, &registry).unwrap();
+        let held = r#"orlop_release_duration_seconds_count{kind="WorkerPool",outcome="held"} 0"#;
+        assert!(lines.contains(held), "{lines}");
+        assert!(!lines.contains("CacheTier"), "{lines}");
     }
 
     #[test]
