@@ -37,10 +37,15 @@
       A pod of {{ $labels.application }}/{{ $labels.component }} in namespace
       {{ $labels.namespace }} does not answer. Alerts that need its metrics cannot fire.
 
+# While the pods of a release start, the previous revision gets the requests.
 - alert: OrlopApplicationNotReady
   expr: |-
     min by (namespace, application) (
       orlop_status_ready{${operator}, ${watched}, reason!~"AwaitingPromotion|Draining|Migrating|ReleaseHeld"}
+      unless (
+        orlop_status_ready{${operator}, ${watched}, reason=~"Progressing|Starting"}
+        and on (namespace, application) orlop_status_release_start_time_seconds{${operator}, ${watched}}
+      )
     ) == 0
   for: ${forSeconds}s
   labels: {severity: warning}
