@@ -92,10 +92,10 @@ impl Fault {
         let name = self.name;
         no_alert_is_left(prometheus).await?;
         let (since, began) = (Timestamp::now(), Instant::now());
-        let made = make.await?;
+        let state = make.await?;
         let fired = self.alerts_fire(namespace, prometheus).await;
         let took = began.elapsed();
-        let repaired = repair(made).await;
+        let repaired = repair(state).await;
         fired.and(repaired)?;
         figure_seconds(&format!("alerts.{name}.fired"), took);
         let ended = Instant::now();
