@@ -70,7 +70,7 @@ async fn every_panel_has_data_and_no_alert_fires_while_the_shop_is_used_and_rele
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs Prometheus: cargo xtask soak monitoring"]
 async fn alerts_fire_while_a_component_does_not_respond() -> Result<()> {
-    in_namespace("stopped", async |namespace| {
+    let test = in_namespace("stopped", async |namespace| {
         let shop = open_shop(namespace).await?;
         let (_, prometheus) = monitor(namespace, LONG_RELEASE_SECS).await?;
         for (component, fault) in [
@@ -82,12 +82,8 @@ async fn alerts_fire_while_a_component_does_not_respond() -> Result<()> {
             let pause = async {
                 let label = format!("app.kubernetes.io/name={component}");
                 let pods = namespace.api::<Pod>();
-                Paused::all(
-                    &pods
-                        .list(&ListParams::default().labels(&label))
-                        .await?
-                        .items,
-                )
+                let pods = pods.list(&ListParams::default().labels(&label)).await?;
+                Paused::all(&pods.items)
             };
             let resume = async |paused| {
                 drop(paused);
@@ -96,14 +92,14 @@ async fn alerts_fire_while_a_component_does_not_respond() -> Result<()> {
             under_load(&shop, fault.check(namespace, &prometheus, pause, resume)).await?;
         }
         Ok(())
-    })
-    .await
+    });
+    Box::pin(test).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs Prometheus: cargo xtask soak monitoring"]
 async fn alerts_fire_while_jobs_wait_or_fail_or_queries_are_slow() -> Result<()> {
-    in_namespace("failing-jobs", async |namespace| {
+    let test = in_namespace("failing-jobs", async |namespace| {
         let shop = open_shop(namespace).await?;
         let (_, prometheus) = monitor(namespace, LONG_RELEASE_SECS).await?;
         let answer = async |status: &str| {
@@ -119,7 +115,7 @@ async fn alerts_fire_while_jobs_wait_or_fail_or_queries_are_slow() -> Result<()>
             releases_end(namespace).await
         };
         let waiting = faults::HANDLER.check(namespace, &prometheus, answer("503"), restore);
-        under_load(&shop, waiting).await?;
+        Box::pin(under_load(&shop, waiting)).await?;
 
         let requeue = async |()| {
             restore(()).await?;
@@ -129,7 +125,7 @@ async fn alerts_fire_while_jobs_wait_or_fail_or_queries_are_slow() -> Result<()>
             namespace.cluster.orlop_succeeds(&arguments).await.map(drop)
         };
         let failing = faults::JOBS.check(namespace, &prometheus, answer("400"), requeue);
-        under_load(&shop, failing).await?;
+        Box::pin(under_load(&shop, failing)).await?;
 
         let sql = async |statements| {
             let pod = ["exec", "--namespace", namespace.name(), "shop-db-0", "--"];
@@ -139,9 +135,9 @@ async fn alerts_fire_while_jobs_wait_or_fail_or_queries_are_slow() -> Result<()>
         };
         let speed_up = async |()| sql("drop function slow cascade").await;
         let slow = faults::QUERIES.check(namespace, &prometheus, sql(SLOW_ORDERS), speed_up);
-        under_load(&shop, slow).await
-    })
-    .await
+        Box::pin(under_load(&shop, slow)).await
+    });
+    Box::pin(test).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
