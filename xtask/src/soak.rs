@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 
 use crate::arguments::{Help, Verb, choose, only_word};
 use crate::cargo::Profile;
-use crate::cluster::Layout;
+use crate::cluster::{Layout, packages};
 use crate::progress::Progress;
 use crate::stages::Stages;
 use crate::test::{
@@ -34,6 +34,10 @@ pub(crate) const VERB: Verb = Verb {
             (
                 "jobs",
                 "Jobs with killed workers, a restarted broker and an absent handler",
+            ),
+            (
+                "monitoring",
+                "Every panel and every alert of the chart, with Prometheus",
             ),
             (
                 "outages",
@@ -75,6 +79,7 @@ const SOAKS: [(&str, &Soak); 8] = [
     ("complete", &COMPLETE),
     ("delivery", &DELIVERY),
     ("jobs", &JOBS),
+    ("monitoring", &MONITORING),
     ("outages", &OUTAGES),
     ("releases", &RELEASES),
     ("simulator", &SIMULATOR),
@@ -130,6 +135,15 @@ const JOBS: Soak = Soak {
     prepare: |layout, _| {
         let name = "ORLOP_TEST_RABBITMQ_RESTART".to_owned();
         Ok(vec![(name, restart_of_broker(layout))])
+    },
+    ..LIVE
+};
+
+const MONITORING: Soak = Soak {
+    tests: &["alone::monitoring::"],
+    prepare: |_, progress| {
+        packages::ensure(&[("prometheus", "/usr/bin/prometheus")], progress)?;
+        Ok(Vec::new())
     },
     ..LIVE
 };

@@ -7,6 +7,9 @@
     reason = "helper functions of tests may fail like the tests themselves"
 )]
 
+#[path = "chart/monitoring.rs"]
+mod monitoring;
+
 use std::path::{Path, PathBuf};
 use std::process::Command;
 

@@ -4,5 +4,6 @@ mod causes;
 mod killed_operator;
 mod lost_zone;
 mod many_applications;
+mod monitoring;
 mod unreachable_api_server;
 mod upgrade;
