@@ -10,18 +10,31 @@
 //! | `ORLOP_TEST_ALARMS` | 1 | 10 |
 //! | `ORLOP_TEST_HANDLER_ABSENCES` | 1 | 10 |
 //!
-//! `ORLOP_TEST_RABBITMQ_RESTART` is a shell command that restarts the broker and returns when it is
-//! ready. Without it, the test cuts the connections to the broker instead.
+//! It also sets shell commands that disrupt the broker itself. Without them a proxy simulates the
+//! disruption, because other tests use the same broker.
+//!
+//! | variable | command |
+//! |---|---|
+//! | `ORLOP_TEST_RABBITMQ_RESTART` | restarts the broker and returns when it is ready |
+//! | `ORLOP_TEST_RABBITMQ_RAISE_ALARM` | lowers the broker's memory limit below its use |
+//! | `ORLOP_TEST_RABBITMQ_END_ALARM` | restores the limit |
 
-use std::{env, time::Duration};
+use std::{
+    env,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
 
 use axum::http::StatusCode;
 use orlop_contract::worker::BrokerErrorKind;
-use tokio::process::Command;
+use tokio::{process::Command, time::sleep};
 
 use crate::{
     done_after_some_time,
-    handler::Handler,
+    handler::{Handler, Job},
     ids,
     proxy::Proxy,
     queues::{self, Queues},
@@ -31,6 +44,10 @@ use crate::{
 
 /// Every job with such a number fails once, so that the worker also publishes.
 const FAILING_EVERY: usize = 50;
+
+/// Duration of the jobs that are meant for later disruptions. A command needs seconds, in which the
+/// worker would otherwise finish them.
+const SLOW_JOB: Duration = Duration::from_millis(250);
 
 #[derive(Clone, Copy, Debug)]
 enum Disruption {
@@ -62,26 +79,25 @@ async fn no_disruption_loses_or_repeats_finished_jobs() {
     let delays = [1, 2, 4].map(|factor| Duration::from_millis(100) * factor);
     let queues = Queues::declare("disruptions", &delays).await;
     queues.publish(jobs).await;
-    let mut handler = Handler::start(async |job| {
-        let number: usize = job.id.parse().unwrap();
-        if job.attempt == 1 && number.is_multiple_of(FAILING_EVERY) {
-            return StatusCode::INTERNAL_SERVER_ERROR;
-        }
-        done_after_some_time(job).await
-    })
-    .await;
+    let first_slow = Arc::new(AtomicUsize::new(0));
+    let limit = Arc::clone(&first_slow);
+    let mut handler = Handler::start(move |job| answer(job, limit.load(Ordering::SeqCst))).await;
     let proxy = Proxy::start(queues::broker()).await;
     let setup = Setup::new(&queues, &handler).broker(&proxy.url());
     let mut worker = setup.start();
 
     let mut kills = 0;
-    for (disruption, part) in disruptions.iter().zip(1..) {
-        let progress = jobs * part / (disruptions.len() + 1);
+    for (index, disruption) in disruptions.iter().enumerate() {
+        let done = handler.jobs_done();
+        let share = (jobs - done) / (disruptions.len() - index + 1);
+        let progress = done + share;
+        first_slow.store(progress + share / 2, Ordering::SeqCst);
         until("the worker makes progress", async || {
             handler.jobs_done() >= progress
         })
         .await;
         ensure_only_kills_repeat(&handler, kills);
+        assert!(handler.jobs_done() < jobs, "no job is left to disrupt");
         match disruption {
             Disruption::HandlerAbsence => be_absent(&mut handler, &worker).await,
             Disruption::Alarm => raise_alarm(&proxy, &worker).await,
@@ -93,6 +109,7 @@ async fn no_disruption_loses_or_repeats_finished_jobs() {
             }
         }
     }
+    first_slow.store(jobs, Ordering::SeqCst);
     until("all jobs are done", async || handler.jobs_done() == jobs).await;
     assert!(worker.terminate().await.success());
     assert_eq!(handler.done(), ids(jobs));
@@ -104,6 +121,17 @@ async fn no_disruption_loses_or_repeats_finished_jobs() {
         "figure: disruptions.repeated {} jobs after {kills} kills",
         handler.repeated()
     );
+}
+
+async fn answer(job: Job, first_slow: usize) -> StatusCode {
+    let number: usize = job.id.parse().unwrap();
+    if job.attempt == 1 && number.is_multiple_of(FAILING_EVERY) {
+        return StatusCode::INTERNAL_SERVER_ERROR;
+    }
+    if number >= first_slow {
+        sleep(SLOW_JOB).await;
+    }
+    done_after_some_time(job).await
 }
 
 /// A killed worker has at most [`PREFETCH`] unacknowledged jobs.
@@ -126,19 +154,29 @@ async fn be_absent(handler: &mut Handler, worker: &Worker) {
 }
 
 async fn raise_alarm(proxy: &Proxy, worker: &Worker) {
-    proxy.set_alarm(true);
-    reported(worker, BrokerErrorKind::PublishRefused).await;
+    let is_real = run_command("ORLOP_TEST_RABBITMQ_RAISE_ALARM").await;
+    proxy.set_alarm(!is_real);
+    let error = reported(worker, BrokerErrorKind::PublishRefused).await;
+    assert!(error.message.contains("memory"), "{error:?}");
+    run_command("ORLOP_TEST_RABBITMQ_END_ALARM").await;
     proxy.set_alarm(false);
 }
 
 async fn restart_broker(proxy: &Proxy, worker: &Worker) {
-    if let Ok(command) = env::var("ORLOP_TEST_RABBITMQ_RESTART") {
-        let status = Command::new("sh").args(["-c", &command]).status().await;
-        assert!(status.unwrap().success(), "{command} failed");
-    } else {
+    if !run_command("ORLOP_TEST_RABBITMQ_RESTART").await {
         proxy.cut();
         reported(worker, BrokerErrorKind::Unreachable).await;
         proxy.reopen();
     }
     until("the worker is ready", async || worker.is_ready().await).await;
+}
+
+/// Runs the shell command in a variable. Returns whether the variable is set.
+async fn run_command(variable: &str) -> bool {
+    let Ok(command) = env::var(variable) else {
+        return false;
+    };
+    let status = Command::new("sh").args(["-c", &command]).status().await;
+    assert!(status.unwrap().success(), "{command} failed");
+    true
 }
