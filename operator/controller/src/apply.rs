@@ -7,9 +7,10 @@ use k8s_openapi::api::apps::v1::Deployment;
 use kube::{
     Api, Client,
     api::{DeleteParams, DynamicObject, Patch, PatchParams, Preconditions, PropagationPolicy},
-    core::PartialObjectMeta,
 };
-use orlop_plan::{Adoption, Failure, Kind, Object, ObjectName, Owner, Write};
+use orlop_plan::{
+    Adoption, Failure, Kind, Object, ObjectName, Owner, Write, admitted_changes, labels,
+};
 use serde_json::{Value, json};
 use thiserror::Error;
 
@@ -69,7 +70,7 @@ pub(crate) enum WriteError {
         target: ObjectName,
         source: CallError,
     },
-    #[error("failed to serialize {target}")]
+    #[error("failed to convert {target} to or from JSON")]
     Serialize {
         target: ObjectName,
         source: serde_json::Error,
@@ -187,7 +188,7 @@ impl Writer<'_> {
 
     /// Server-side apply. With a version it takes over all fields, and fails if the object has
     /// another version. Without one it takes over no field, so it fails if the object was created
-    /// meanwhile.
+    /// meanwhile. A second write records what admission policies have changed.
     async fn apply(&self, object: Object, version: Option<String>) -> Result<Option<Effect>, Stop> {
         let target = object.name();
         let operation = if version.is_some() {
@@ -195,12 +196,9 @@ impl Writer<'_> {
         } else {
             "create"
         };
-        let mut body = object.to_value().map_err(|source| {
-            Stop::Unclear(Box::new(WriteError::Serialize {
-                target: target.clone(),
-                source,
-            }))
-        })?;
+        let mut body = object
+            .to_value()
+            .map_err(|source| unconverted(&target, source))?;
         if let Some(version) = &version {
             body["metadata"]["resourceVersion"] = Value::from(version.as_str());
         }
@@ -216,7 +214,28 @@ impl Writer<'_> {
             applied = self.patch(&target, &parameters, &Patch::Apply(&body)).await;
         }
         let applied = applied.map_err(|source| stop(operation, &target, source))?;
-        Ok(self.effect(operation, target.kind, version.as_deref(), applied))
+        let after = applied.metadata.resource_version.clone();
+        let effect = self.effect(operation, target.kind, version.as_deref(), after.clone());
+        let changes = serde_json::to_value(applied)
+            .and_then(|stored| Object::from_value(target.kind, stored))
+            .and_then(|stored| admitted_changes(&object, &stored));
+        let Some(changes) = changes.map_err(|source| unconverted(&target, source))? else {
+            return Ok(effect);
+        };
+        let recorded = if version.is_some() {
+            // Policies get the same input again. Some would change their own result once more.
+            body["metadata"]["annotations"][labels::ADMITTED] = changes.into();
+            body["metadata"]["resourceVersion"] = after.clone().into();
+            let applied = self.patch(&target, &parameters, &Patch::Apply(&body)).await;
+            applied.map(|applied| applied.metadata.resource_version)
+        } else {
+            // An apply would revert what a policy changes only in new objects, such as Jobs.
+            let patch = json!({"metadata": {"annotations": {labels::ADMITTED: changes}}});
+            self.merge(&target, &patch).await
+        };
+        let recorded = recorded.map_err(|source| stop("annotate", &target, source))?;
+        let annotated = self.effect("annotate", target.kind, after.as_deref(), recorded);
+        Ok(annotated.or(effect))
     }
 
     /// Replaces an object to which the desired state cannot be applied. Returns its new version.
@@ -273,22 +292,21 @@ impl Writer<'_> {
         }))
     }
 
+    /// Returns the new version of the object.
     async fn merge(&self, target: &ObjectName, body: &Value) -> Result<Option<String>, CallError> {
         let parameters = PatchParams::default();
-        self.patch(target, &parameters, &Patch::Merge(body)).await
+        let patched = self.patch(target, &parameters, &Patch::Merge(body)).await?;
+        Ok(patched.metadata.resource_version)
     }
 
-    /// Returns the new version of the object.
+    /// Returns the stored object.
     async fn patch(
         &self,
         target: &ObjectName,
         parameters: &PatchParams,
         patch: &Patch<&Value>,
-    ) -> Result<Option<String>, CallError> {
-        let api = self.api(target.kind);
-        let patched: PartialObjectMeta<DynamicObject> =
-            call(api.patch_metadata(&target.name, parameters, patch)).await?;
-        Ok(patched.metadata.resource_version)
+    ) -> Result<DynamicObject, CallError> {
+        call(self.api(target.kind).patch(&target.name, parameters, patch)).await
     }
 
     /// `None` if the version of the object did not change.
@@ -347,6 +365,11 @@ fn remove_others(patch: &mut Value, live: &Value) {
             None => drop(patch.insert(name.clone(), Value::Null)),
         }
     }
+}
+
+fn unconverted(target: &ObjectName, source: serde_json::Error) -> Stop {
+    let target = target.clone();
+    Stop::Unclear(Box::new(WriteError::Serialize { target, source }))
 }
 
 fn stop(operation: &'static str, target: &ObjectName, source: CallError) -> Stop {

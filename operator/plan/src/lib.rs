@@ -27,7 +27,7 @@ pub use self::{
         Observed, Password, Plan, ProbeFailure, ProbeKill, RabbitMqSource, ReadFailure, Readiness,
         Reconcile, Reconciler, Refusal, Report, Snapshot, Snapshots, Sources, ValkeyNode,
         ValkeySource, ValkeyTask, WorkersSource, Write, Writes, adds_owner_reference,
-        diff::fingerprint,
+        admitted_changes, diff::fingerprint,
     },
     kinds::{broker, cache, worker},
     kube::{Kind, Object, ObjectName, Owner, labels, owners},

@@ -1,5 +1,4 @@
 use k8s_openapi::api::{batch::v1::Job, core::v1::ConfigMap, policy::v1::PodDisruptionBudget};
-use orlop_plan::labels;
 use serde_json::json;
 
 use super::*;
@@ -63,6 +62,13 @@ fn writer<'a>(client: &'a Client, metrics: &'a Metrics) -> Writer<'a> {
     }
 }
 
+/// Response to a write.
+fn stored(object: &Object, version: &str) -> Reply {
+    let mut object = object.to_value().unwrap();
+    object["metadata"]["resourceVersion"] = version.into();
+    (200, object)
+}
+
 fn effect(version: u64) -> Effect {
     Effect::Applied {
         kind: Kind::ConfigMap,
@@ -72,10 +78,7 @@ fn effect(version: u64) -> Effect {
 
 #[tokio::test]
 async fn a_missing_object_is_applied_without_force() {
-    let replies = [
-        failure(404, "not found"),
-        metadata(&json!({"resourceVersion": "6"})),
-    ];
+    let replies = [failure(404, "not found"), stored(&config(), "6")];
     let (applied, script) = apply([Write::Create(config())], replies).await;
     assert!(applied.result.is_ok(), "{applied:?}");
     assert_eq!(applied.effects, [effect(6)]);
@@ -93,7 +96,7 @@ async fn a_missing_object_is_applied_without_force() {
 #[tokio::test]
 async fn an_own_object_without_labels_is_applied_over_its_found_version() {
     let found = json!({"resourceVersion": "5", "ownerReferences": [owner("uid-1")]});
-    let replies = [metadata(&found), metadata(&json!({"resourceVersion": "6"}))];
+    let replies = [metadata(&found), stored(&config(), "6")];
     let (applied, script) = apply([Write::Create(config())], replies).await;
     assert!(applied.result.is_ok(), "{applied:?}");
     let call = script.calls().pop().unwrap();
@@ -133,7 +136,13 @@ async fn an_unobserved_deployment_keeps_its_replicas() {
     let replies = [
         metadata(&found),
         (200, deployment(7, &found)),
-        metadata(&json!({"resourceVersion": "6"})),
+        (
+            200,
+            deployment(
+                7,
+                &json!({"namespace": "test", "name": "web-1", "resourceVersion": "6"}),
+            ),
+        ),
     ];
     let (applied, script) = apply([Write::Create(desired.into())], replies).await;
     assert!(applied.result.is_ok(), "{applied:?}");
@@ -181,10 +190,7 @@ async fn objects_of_a_deleted_owner_with_the_same_name_are_stale() {
 
 #[tokio::test]
 async fn an_update_contains_its_version_and_a_conflict_stops_the_rest() {
-    let replies = [
-        metadata(&json!({"resourceVersion": "6"})),
-        failure(409, "changed"),
-    ];
+    let replies = [stored(&config(), "6"), failure(409, "changed")];
     let (applied, script) = apply([update(), update(), delete()], replies).await;
     assert!(matches!(applied.result, Err(Stop::Stale)), "{applied:?}");
     assert_eq!(applied.effects, [effect(6)]);
@@ -199,7 +205,7 @@ async fn an_update_contains_its_version_and_a_conflict_stops_the_rest() {
 
 #[tokio::test]
 async fn an_update_without_a_change_has_no_effect() {
-    let (applied, _) = apply([update()], [metadata(&json!({"resourceVersion": "5"}))]).await;
+    let (applied, _) = apply([update()], [stored(&config(), "5")]).await;
     assert_eq!(applied.effects, []);
 }
 
@@ -258,7 +264,7 @@ async fn an_object_that_cannot_be_merged_is_replaced_and_applied_again() {
         failure(422, "spec.ports[1].name: Duplicate value"),
         metadata(&json!({"resourceVersion": "5"})),
         metadata(&json!({"resourceVersion": "6"})),
-        metadata(&json!({"resourceVersion": "7"})),
+        stored(&config(), "7"),
     ];
     let (applied, script) = apply([update()], replies).await;
     assert!(applied.result.is_ok(), "{applied:?}");
@@ -290,7 +296,7 @@ async fn a_field_that_excludes_a_desired_one_is_removed() {
         failure(422, "minAvailable and maxUnavailable cannot be both set"),
         (200, edited),
         metadata(&json!({"resourceVersion": "6"})),
-        metadata(&json!({"resourceVersion": "7"})),
+        stored(&desired.clone().into(), "7"),
     ];
     let update = Write::Update {
         object: desired.into(),
@@ -339,4 +345,37 @@ async fn nothing_is_written_for_an_owner_that_is_deleted_or_replaced() {
         let read = "GET /apis/orlop.dev/v1alpha1/namespaces/test/appservices/web";
         assert_eq!(script.lines(), [read]);
     }
+}
+
+/// A ConfigMap with one value.
+fn config_with(value: &str) -> Object {
+    let mut config = config().to_value().unwrap();
+    config["data"] = json!({"key": value});
+    Object::from_value(Kind::ConfigMap, config).unwrap()
+}
+
+#[tokio::test]
+async fn a_change_by_a_policy_is_recorded_in_a_second_write() {
+    let (desired, changed) = (config_with("desired"), config_with("changed"));
+    let record = admitted_changes(&desired, &changed).unwrap().unwrap();
+    let replies = || [stored(&changed, "6"), stored(&changed, "7")];
+
+    let missing = [failure(404, "not found")].into_iter();
+    let create = Write::Create(desired.clone());
+    let (applied, script) = apply([create], missing.chain(replies())).await;
+    assert_eq!(applied.effects, [effect(7)]);
+    let annotations = json!({labels::ADMITTED: record});
+    let only_record = json!({"metadata": {"annotations": annotations}});
+    assert_eq!(script.calls()[2].body, only_record);
+
+    let update = Write::Update {
+        object: desired,
+        resource_version: "5".to_owned(),
+    };
+    let (applied, script) = apply([update], replies()).await;
+    assert_eq!(applied.effects, [effect(7)]);
+    let body = script.calls().pop().unwrap().body;
+    assert_eq!(body["data"]["key"], "desired");
+    assert_eq!(body["metadata"]["annotations"], annotations);
+    assert_eq!(body["metadata"]["resourceVersion"], "6");
 }

@@ -6,21 +6,21 @@
 //!
 //! - its annotation [`INTENT`](crate::kube::labels::INTENT) is the fingerprint of the desired
 //!   object, so that no field of an earlier version is left, and
-//! - every desired field has the desired value.
+//! - every desired field has the desired value, or the one that [`admission`] has stored instead.
 //!
 //! A dry run would answer the same question, but costs one request for each object and pass.
 //!
 //! The fingerprint excludes the replicas of a Deployment. The desired object always contains them,
 //! and an autoscaler changes them.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, fmt::Display};
 
 use orlop_crds::{CommonStatus, PruneRecord, quantity::Amount};
-use serde_json::{Map, Value};
+use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
 use super::{
-    Observed, Write, adoption,
+    Observed, Write, admission, adoption,
     prune::{self, Pruning},
 };
 use crate::kube::{Kind, Object, ObjectName, labels};
@@ -107,17 +107,44 @@ fn write(mut desired: Object, observed: &Observed) -> Result<Option<Write>, serd
         return Ok(Some(Write::Create(with_intent(desired)?)));
     };
     adoption::keep_pods(&mut desired, live);
-    let desired = with_intent(desired)?;
+    let mut desired = with_intent(desired)?;
     // A terminating object is created again when it is gone.
     let is_terminating = live.metadata().deletion_timestamp.is_some();
-    if is_terminating || is_up_to_date(&desired.to_value()?, &live.to_value()?) {
+    if is_terminating || has_fields_below("/", &desired, live)? {
         return Ok(None);
     }
+    admission::keep_record(&mut desired, live);
     let resource_version = live.metadata().resource_version.clone().unwrap_or_default();
     Ok(Some(Write::Update {
         object: desired,
         resource_version,
     }))
+}
+
+/// Whether the live object was written from the desired one, or has the same pod template.
+pub(crate) fn keeps_pod_template(
+    mut desired: Object,
+    live: &Object,
+) -> Result<bool, serde_json::Error> {
+    adoption::keep_pods(&mut desired, live);
+    let desired = with_intent(desired)?;
+    let intent = |object: &Object| {
+        let annotations = object.metadata().annotations.as_ref()?;
+        annotations.get(labels::INTENT).cloned()
+    };
+    Ok(intent(&desired) == intent(live) || has_fields_below("/spec/template/", &desired, live)?)
+}
+
+/// Whether no desired field whose path begins with `prefix` needs a write.
+fn has_fields_below(
+    prefix: &str,
+    desired: &Object,
+    live: &Object,
+) -> Result<bool, serde_json::Error> {
+    let (desired, stored) = (desired.to_value()?, live.to_value()?);
+    let differences = differences(&desired, &stored);
+    let mut differences = differences.iter().filter(|it| it.path.starts_with(prefix));
+    Ok(differences.all(|difference| admission::is_admitted(difference, live)))
 }
 
 /// The object with its fingerprint as annotation.
@@ -148,11 +175,17 @@ pub fn fingerprint(value: &Value) -> String {
     format!("{head:016x}")
 }
 
-pub(crate) fn is_up_to_date(desired: &Value, live: &Value) -> bool {
-    match (desired, live) {
-        (Value::Object(desired), Value::Object(live)) => has_fields(live, desired),
-        _ => false,
-    }
+/// A desired field that the live object does not have with this value.
+pub(super) struct Difference<'a> {
+    /// `/spec/containers/main/image`. An item of a list has its key, or else its index.
+    pub(super) path: String,
+    pub(super) desired: &'a Value,
+    /// `Null` if the field is missing.
+    pub(super) live: &'a Value,
+}
+
+pub(super) fn differences<'a>(desired: &'a Value, live: &'a Value) -> Vec<Difference<'a>> {
+    compare("", desired, live)
 }
 
 /// Maps that the API treats as one value. A further key changes their meaning.
@@ -161,25 +194,65 @@ const ATOMIC_MAPS: [&str; 4] = ["selector", "matchLabels", "nodeSelector", "labe
 /// Fields with quantities. In other fields `1k` and `1000` differ.
 const QUANTITIES: [&str; 5] = ["cpu", "divisor", "memory", "sizeLimit", "storage"];
 
-fn has_fields(live: &Map<String, Value>, desired: &Map<String, Value>) -> bool {
-    desired.iter().all(|(key, value)| match live.get(key) {
-        Some(live) => has_value(key, live, value),
-        None => is_empty(value),
-    })
+/// `key`: name of the field with these values.
+fn compare<'a>(key: &str, desired: &'a Value, live: &'a Value) -> Vec<Difference<'a>> {
+    match (desired, live) {
+        (Value::Object(desired), Value::Object(live))
+            if !ATOMIC_MAPS.contains(&key) || desired.len() == live.len() =>
+        {
+            let of_field = |(key, value): (&String, &'a Value)| match live.get(key) {
+                Some(live) => within(key, compare(key, value, live)),
+                None if is_empty(value) => Vec::new(),
+                None => within(key, different(value, &Value::Null)),
+            };
+            desired.iter().flat_map(of_field).collect()
+        }
+        (Value::Array(items), Value::Array(others)) => match item_key(key) {
+            Some(id) => {
+                let of_item = |item| compare_item(id, item, others);
+                items.iter().flat_map(of_item).collect()
+            }
+            None if items.len() == others.len() => {
+                let pairs = items.iter().zip(others).enumerate();
+                let of_item = |(index, (item, other))| within(index, compare("", item, other));
+                pairs.flat_map(of_item).collect()
+            }
+            None => different(desired, live),
+        },
+        _ if desired == live => Vec::new(),
+        (Value::String(a), Value::String(b))
+            if QUANTITIES.contains(&key) && is_same_quantity(a, b) =>
+        {
+            Vec::new()
+        }
+        _ => different(desired, live),
+    }
 }
 
-fn has_value(key: &str, live: &Value, desired: &Value) -> bool {
-    match (desired, live) {
-        (Value::Object(desired), Value::Object(live)) => {
-            (!ATOMIC_MAPS.contains(&key) || desired.len() == live.len())
-                && has_fields(live, desired)
-        }
-        (Value::Array(desired), Value::Array(live)) => has_items(key, live, desired),
-        (Value::String(a), Value::String(b)) => {
-            a == b || QUANTITIES.contains(&key) && is_same_quantity(a, b)
-        }
-        (a, b) => a == b,
+/// Differences from the most similar item with the same value in the field `id`.
+fn compare_item<'a>(id: &str, item: &'a Value, live: &'a [Value]) -> Vec<Difference<'a>> {
+    let same = live.iter().filter(|other| other.get(id) == item.get(id));
+    let same = same.map(|other| compare("", item, other));
+    let differences = same.min_by_key(Vec::len);
+    within(
+        item[id].as_str().unwrap_or_default(),
+        differences.unwrap_or_else(|| different(item, &Value::Null)),
+    )
+}
+
+fn different<'a>(desired: &'a Value, live: &'a Value) -> Vec<Difference<'a>> {
+    vec![Difference {
+        path: String::new(),
+        desired,
+        live,
+    }]
+}
+
+fn within(parent: impl Display, mut differences: Vec<Difference<'_>>) -> Vec<Difference<'_>> {
+    for difference in &mut differences {
+        difference.path = format!("/{parent}{}", difference.path);
     }
+    differences
 }
 
 /// Key field of the items of a list. Other writers may add items to such lists. All other lists are
@@ -194,20 +267,6 @@ fn item_key(list: &str) -> Option<&'static str> {
         "ownerReferences" => Some("uid"),
         _ => None,
     }
-}
-
-fn has_items(list: &str, live: &[Value], desired: &[Value]) -> bool {
-    if let Some(key) = item_key(list) {
-        return desired.iter().all(|item| {
-            live.iter()
-                .any(|other| other.get(key) == item.get(key) && has_value(list, other, item))
-        });
-    }
-    desired.len() == live.len()
-        && desired
-            .iter()
-            .zip(live)
-            .all(|(item, other)| has_value("", other, item))
 }
 
 /// The API omits empty values.
@@ -234,6 +293,10 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    fn is_up_to_date(desired: &Value, live: &Value) -> bool {
+        differences(desired, live).is_empty()
+    }
 
     #[test]
     fn defaults_and_fields_of_other_writers_are_ignored() {

@@ -1,6 +1,7 @@
 //! The part of a pass that is the same for every kind.
 
-pub(crate) mod adoption;
+mod admission;
+mod adoption;
 pub(crate) mod condition;
 mod data_services;
 pub(crate) mod diff;
@@ -13,6 +14,7 @@ mod reconcile;
 mod report;
 pub(crate) mod validation;
 
+pub use admission::admitted_changes;
 pub use adoption::{Adoption, adds_owner_reference};
 pub use condition::ConditionUpdate;
 pub(crate) use data_services::ANSWER_AGE_MAX;

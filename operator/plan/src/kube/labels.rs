@@ -42,6 +42,8 @@ pub const SHARD: &str = "orlop.dev/shard";
 pub const NODE_INDEX: &str = "orlop.dev/node-index";
 /// Annotation: fingerprint of the applied object. It changes when a field is removed.
 pub const INTENT: &str = "orlop.dev/intent";
+/// Annotation: fingerprints of the changes that admission policies have made to the applied object.
+pub const ADMITTED: &str = "orlop.dev/admitted";
 /// Annotation of a tier's StatefulSets: version of the code that built them. Without it, version 1.
 pub const RENDERING: &str = "orlop.dev/rendering";
 /// Annotation: resource version of the owner at the last write.

@@ -65,6 +65,16 @@ fn a_pod_template_that_an_upgrade_would_change_is_found() {
 }
 
 #[test]
+fn a_tier_keeps_its_rendering_if_a_policy_has_changed_its_pods() {
+    let mut cluster = ReleasedCluster::read("kinds");
+    cluster.edit(Kind::StatefulSet, |set| {
+        set["spec"]["template"]["spec"]["containers"][0]["image"] = json!("mirror.example/a:1");
+    });
+    cluster.reconcile();
+    assert_eq!(renderings(&cluster), [""; 5]);
+}
+
+#[test]
 fn a_tier_gets_the_newest_rendering_when_its_pods_start_anyway() {
     let released = ReleasedCluster::read("kinds");
     let mut unchanged = released.clone();

@@ -59,6 +59,8 @@ pub(crate) struct ApiServer {
     events: BTreeMap<Resource, Vec<Event>>,
     version: u64,
     uids: u64,
+    /// Mutating admission policy for applied objects.
+    pub(crate) policy: Option<fn(&mut Value)>,
 }
 
 pub(crate) const NAMESPACE: &str = "simulation";
@@ -116,7 +118,10 @@ impl ApiServer {
         now: Timestamp,
     ) -> Result<(), ApiError> {
         let name = object.name();
-        let desired = value_of(object);
+        let mut desired = value_of(object);
+        if let Some(policy) = self.policy {
+            policy(&mut desired);
+        }
         let live = self.get(Resource::Of(name.kind), &name.name).cloned();
         match (&live, version) {
             (None, None) => {

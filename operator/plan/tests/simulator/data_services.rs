@@ -91,14 +91,18 @@ fn a_deleted_data_service_leaves_only_what_its_policy_keeps() {
 
 fn application_with_all_kinds() -> Simulation {
     let mut simulation = Simulation::new(1, 1, 100);
+    create_all_kinds(&mut simulation);
+    simulation.settle();
+    simulation
+}
+
+pub(crate) fn create_all_kinds(simulation: &mut Simulation) {
     let backend = manifests::service("backend", "example/backend:1", 1);
     let backend = manifests::with_route(manifests::with_use(backend, "database"), "/");
     let mut spec = manifests::platform_spec(&[backend]);
     manifests::set_data_services(&mut spec, manifests::data_services("backend"));
     let body = manifests::platform(spec);
     simulation.api.create(body, at(simulation.now)).unwrap();
-    simulation.settle();
-    simulation
 }
 
 /// Deletes an object like `kubectl delete --cascade=orphan`.

@@ -11,6 +11,7 @@
     clippy::expect_used
 )]
 
+mod admission;
 mod api_server;
 mod autoscaling;
 mod cluster;

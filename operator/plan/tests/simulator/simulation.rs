@@ -204,6 +204,11 @@ impl Simulation {
         } else {
             response
         };
+        if let (Request::Apply { object, .. }, Ok(())) = (&request, &response) {
+            let current = &mut self.processes[process].passes[pass];
+            let stored = target(&self.api, &request, current).unwrap();
+            current.applied(object, stored);
+        }
         if outcome == WriteOutcome::CrashAfter {
             self.crash(process);
         } else if self.processes[process].passes[pass].answered(&request, response, now) {

@@ -6,11 +6,7 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 
-use crate::{
-    Kind, Object, Observed,
-    engine::{adoption, diff},
-    kube::labels,
-};
+use crate::{Kind, Object, Observed, engine::diff, kube::labels};
 
 /// Version of how the objects of a tier are built.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -81,18 +77,10 @@ pub(crate) fn older_default(recorded: &str, default: &str) -> Option<String> {
 /// A field that was removed from the spec looks like a default of the API server. Such a change
 /// restarts the pods with the existing rendering.
 fn keeps_pods(wanted: &StatefulSet, observed: &Observed) -> bool {
-    let mut wanted = Object::from(wanted.clone());
-    let Some(live) = observed.get(Kind::StatefulSet, &wanted.name().name) else {
-        return true;
-    };
-    adoption::keep_pods(&mut wanted, live);
+    let wanted = Object::from(wanted.clone());
+    let live = observed.get(Kind::StatefulSet, &wanted.name().name);
     // The write of a template that cannot be serialised reports the error.
-    let template = |object: &Object| {
-        let object = object.to_value().ok()?;
-        object.pointer("/spec/template").cloned()
-    };
-    let templates = template(&wanted).zip(template(live));
-    templates.is_some_and(|(wanted, live)| diff::is_up_to_date(&wanted, &live))
+    live.is_none_or(|live| diff::keeps_pod_template(wanted, live).unwrap_or(false))
 }
 
 #[cfg(test)]

@@ -8,7 +8,9 @@
 use std::{collections::VecDeque, sync::Arc};
 
 use jiff::Timestamp;
-use orlop_plan::{Action, Adoption, Failure, Object, ObjectName, Observed, Write};
+use orlop_plan::{
+    Action, Adoption, Failure, Object, ObjectName, Observed, Write, admitted_changes, labels,
+};
 
 use super::{
     defects::{self, Defect},
@@ -242,6 +244,22 @@ impl Pass {
             Adoption::Stale => self.result = PassResult::Outdated,
             Adoption::Refuse(failure) => self.fail(&failure, now),
         }
+    }
+
+    /// Handles the object in the response to an apply. The next write records what an admission
+    /// policy has changed.
+    pub(crate) fn applied(&mut self, sent: &Object, stored: &Stored) {
+        let Some(changes) = admitted_changes(sent, stored.body.object().unwrap()).unwrap() else {
+            return;
+        };
+        let mut object = sent.clone();
+        let annotations = object.metadata_mut().annotations.get_or_insert_default();
+        annotations.insert(labels::ADMITTED.to_owned(), changes);
+        let update = Write::Update {
+            object,
+            resource_version: stored.body.version().to_string(),
+        };
+        self.writes.insert(1, update);
     }
 
     /// Handles the response to all other requests. Returns whether the pass is finished.
