@@ -29,6 +29,9 @@ const UPDATE_MANAGER: &str = "orlop-cli-update";
 const CONFLICTS_MAX: u32 = 5;
 /// Most fields of other tools that are listed for one object.
 const REMAINING_SHOWN: usize = 20;
+/// Answers of the API server to a field or a value that its definition lacks. The manifest has passed
+/// the definitions of this program before.
+const UNKNOWN: [&str; 2] = ["field not declared in schema", "Unsupported value"];
 
 pub(crate) async fn run(args: &Apply, connection: &Connection) -> Result<(), Failure> {
     let saved = args.plan.as_deref().map(SavedPlan::read).transpose()?;
@@ -164,13 +167,18 @@ impl Applied<'_> {
 
     /// Describes a failed apply.
     fn refusal(&self, error: kube::Error) -> anyhow::Error {
-        let is_conflict = matches!(&error, kube::Error::Api(status) if status.is_conflict());
+        let hint = match &error {
+            kube::Error::Api(status) if status.is_conflict() => {
+                "; `--force-conflicts` takes over the fields of other tools"
+            }
+            kube::Error::Api(status) if UNKNOWN.iter().any(|it| status.message.contains(it)) => {
+                "; the cluster's Orlop is older than this command: upgrade it with its \
+                 CustomResourceDefinitions, or remove what it does not know"
+            }
+            _ => "",
+        };
         let failed = format!("failed to apply {} in {}", self.title(), self.namespace);
-        anyhow::Error::new(error).context(if is_conflict {
-            format!("{failed}; `--force-conflicts` takes over the fields of other tools")
-        } else {
-            failed
-        })
+        anyhow::Error::new(error).context(format!("{failed}{hint}"))
     }
 
     /// Makes this program the owner of the fields that `kubectl apply` has set, as

@@ -107,13 +107,13 @@ fn choose(
         ..
     } = &target.record;
     let next = release.as_ref().map(|release| &release.to);
+    let held = hold.as_ref().map(|hold| &hold.revision);
     let (verb, revision) = match request {
         Request::Promote { full } => {
             let gated = release
                 .as_ref()
                 .filter(|release| release.phase == ReleasePhase::Gated)
                 .map(|release| &release.to);
-            let held = hold.as_ref().map(|hold| &hold.revision);
             let verb = if *full {
                 Verb::PromoteFull
             } else {
@@ -127,7 +127,9 @@ fn choose(
         Request::Undo { to: None } => {
             let release = release.as_ref().filter(|release| !release.is_first());
             let from = release.map(|release| &release.from);
-            (Verb::Undo, from.or(previous_revision.as_ref()).cloned())
+            // After an undo or a failed check, the previous revision is the unwanted one.
+            let previous = from.or(previous_revision.as_ref());
+            (Verb::Undo, previous.filter(|it| Some(*it) != held).cloned())
         }
         Request::Pause => (Verb::Pause, next.cloned()),
         Request::Resume => (Verb::Resume, next.cloned()),

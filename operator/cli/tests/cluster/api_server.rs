@@ -45,6 +45,8 @@ pub(crate) struct Cluster {
     pub(crate) before_write: Option<Change>,
     /// Changes an object after this number of reads.
     pub(crate) after_reads: Option<(usize, Change)>,
+    /// Field of the spec that the cluster's definition lacks.
+    pub(crate) unknown_field: Option<&'static str>,
     writes: usize,
 }
 
@@ -61,6 +63,7 @@ impl Cluster {
             operator: Operator::Executes,
             before_write: None,
             after_reads: None,
+            unknown_field: None,
             writes: 0,
         }
     }
@@ -119,6 +122,15 @@ impl Cluster {
 
     /// Server-side apply. Only the fields directly in `spec` have owners.
     fn apply(&mut self, key: (String, String), applied: &Value, force: bool) -> Answer {
+        if let Some(field) = self
+            .unknown_field
+            .filter(|it| !applied["spec"][it].is_null())
+        {
+            let message = format!(
+                "failed to create typed patch object: .spec.{field}: field not declared in schema"
+            );
+            return refused(StatusCode::INTERNAL_SERVER_ERROR, &message);
+        }
         let object = self.objects.entry(key).or_insert_with(|| applied.clone());
         let entries = object["metadata"]["managedFields"].as_array();
         let mut entries = entries.cloned().unwrap_or_default();

@@ -105,3 +105,13 @@ fn names_that_clash_are_refused_for_new_applications_only() {
     let server = ApiServer::start(Cluster::new([manifest.clone()]));
     ended(&server.apply(&manifest.to_string(), &[]), 0);
 }
+
+#[test]
+fn a_field_that_only_this_program_knows_shows_that_the_cluster_is_older() {
+    let mut cluster = Cluster::new([]);
+    cluster.unknown_field = Some("port");
+    let printed = ended(&ApiServer::start(cluster).apply(SERVICE, &[]), 1);
+    for fact in ["the cluster's Orlop is older", ".spec.port"] {
+        assert!(printed.contains(fact), "{printed}");
+    }
+}

@@ -147,6 +147,23 @@ fn a_command_without_a_fitting_revision_is_refused_with_the_present_state() {
 }
 
 #[test]
+fn a_second_undo_does_not_release_the_revision_that_the_first_holds_back() {
+    let mut undone = held();
+    undone["status"]["previousRevision"] = NEW.into();
+    let mut returning = gated();
+    returning["status"]["hold"] = undone["status"]["hold"].clone();
+    returning["status"]["release"]["from"] = NEW.into();
+    returning["status"]["release"]["to"] = OLD.into();
+    for object in [undone, returning] {
+        let server = ApiServer::start(cluster([object]));
+        let printed = ended(&server.release(&["undo", "shop-web"]), 2);
+        assert!(printed.contains("nothing to undo"), "{printed}");
+        assert!(printed.contains("0b0b0b0b0b is held back"), "{printed}");
+        assert_eq!(server.writes(), 0);
+    }
+}
+
+#[test]
 fn the_first_digits_of_two_revisions_are_refused() {
     let mut objects = history();
     objects.extend([kept("0a0a000000", 4), held()]);

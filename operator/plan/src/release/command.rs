@@ -95,7 +95,10 @@ fn promote(
     if let Some(release) = &mut state.release
         && release.to == *revision
     {
-        if !release.phase.is_before_switch() {
+        let skips_checks_after = to == Promotion::Full
+            && desired.policy.checks_after
+            && release.phase != ReleasePhase::Keeping;
+        if !release.phase.is_before_switch() && !skips_checks_after {
             return Answer::Refused(format!("revision {revision} has been promoted already"));
         }
         if release.promoted != Some(Promotion::Full) {

@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 use orlop_crds::{
-    Reason,
+    Reason, RootCause,
     release::{ReleasePhase, ReleaseRecord, ReleaseStatus, Shortage},
 };
 
@@ -37,6 +37,24 @@ pub(crate) fn missing_quota(record: &ReleaseRecord, observed: &Observed) -> Opti
             message: shortage.to_string(),
         }
     })
+}
+
+/// The cause, unless it asks users to wait for a release that is paused.
+pub(crate) fn unless_paused(cause: RootCause, record: &ReleaseRecord) -> RootCause {
+    let release = record.release.as_ref();
+    let is_paused = release.is_some_and(|release| release.paused_since.is_some());
+    let is_progress = matches!(
+        cause.reason,
+        Reason::Migrating | Reason::Starting | Reason::Progressing
+    );
+    if !is_paused || !is_progress {
+        return cause;
+    }
+    RootCause {
+        detail: "its release is paused".to_owned(),
+        fix: "run `orlop release resume`".to_owned(),
+        ..cause
+    }
 }
 
 /// Message of the event for a new phase.

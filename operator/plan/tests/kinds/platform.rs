@@ -113,6 +113,25 @@ fn an_application_has_the_cause_of_its_worst_component() {
 }
 
 #[test]
+fn a_condition_of_an_older_spec_does_not_make_a_component_ready() {
+    let platform = platform();
+    let mut objects = Vec::new();
+    pass(&platform, &mut objects);
+    for (generation, expected) in [(1, Reason::Progressing), (2, Reason::Available)] {
+        for object in &mut objects {
+            let mut value = object.to_value().unwrap();
+            value["metadata"]["generation"] = json!(2);
+            value["status"] = component_status(None);
+            value["status"]["observedGeneration"] = json!(2);
+            value["status"]["conditions"][0]["observedGeneration"] = json!(generation);
+            *object = Object::from_value(object.kind(), value).unwrap();
+        }
+        let status = pass(&platform, &mut objects);
+        assert_eq!(ready(&status).reason, expected.as_str());
+    }
+}
+
+#[test]
 fn a_component_without_a_status_is_progressing() {
     let status = pass(&platform(), &mut Vec::new());
     let cause = status.cause.unwrap();

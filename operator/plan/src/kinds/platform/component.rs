@@ -61,10 +61,13 @@ fn reported<'a>(
         return Err("its new spec is being applied");
     }
     let status = status.ok_or("is being started")?;
-    if status.observed_generation() != child.metadata().generation {
+    // A component keeps its conditions while it does not know the state of a data service.
+    let ready = status.condition(ConditionType::Ready);
+    let generation = child.metadata().generation;
+    let reported_for = ready.and_then(|ready| ready.observed_generation);
+    if status.observed_generation() != generation || reported_for.or(generation) != generation {
         return Err("its new spec has not been processed yet");
     }
-    let ready = status.condition(ConditionType::Ready);
     let ready = ready.and_then(|ready| Some((Reason::parse(&ready.reason)?, &*ready.message)));
     let (reason, message) = ready.ok_or("has not reported its state yet")?;
     Ok((status, reason, message))

@@ -146,7 +146,7 @@ impl<'a> View<'a> {
             let available = || Readiness::available(self.replica_count());
             return release_held.map_or_else(available, Readiness::from);
         }
-        let cause = self.cause();
+        let cause = messages::unless_paused(self.cause(), &self.decision.record);
         if let Some(worse) = release_held.filter(|held| *held < cause) {
             return worse.into();
         }

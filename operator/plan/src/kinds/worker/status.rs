@@ -305,7 +305,7 @@ impl View<'_> {
         } else {
             Reason::Progressing
         };
-        self.root_cause(reason, message).into()
+        messages::unless_paused(self.root_cause(reason, message), self.record).into()
     }
 
     /// Whether no other revision takes jobs.

@@ -45,6 +45,9 @@ impl StateMachine<'_> {
         }
         match release.phase {
             ReleasePhase::Migrating => self.migrating(release),
+            ReleasePhase::Checking if release.promoted == Some(Promotion::Full) => {
+                self.next_phase(release)
+            }
             ReleasePhase::Checking => match &self.observation.checks_before {
                 CheckOutcome::Passed => self.next_phase(release),
                 CheckOutcome::Failed(cause) => {

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use orlop_crds::release::{CommandOutcome, ReleasePhase, ReleaseRecord, Verb};
 
 use super::{
-    super::{Gate, HandoverMode, Revision, Traffic, step},
+    super::{Gate, HandoverMode, ReleasePolicy, Revision, Traffic, step},
     desired, policies, run_until_stable,
     simulated_cluster::{DECLARED, Faults, REPLICAS},
     states::{State, only_running, policy, recorded_release, revision, states},
@@ -163,6 +163,31 @@ fn undo_needs_no_promotion_and_a_later_promotion_ends_the_hold() {
         let promoted = run_until_stable(&desired, &undone.decision.record, &undone.cluster);
         assert_eq!(promoted.decision.select, revision(DECLARED), "{desired:?}");
         assert_eq!(promoted.decision.record.hold, None, "{desired:?}");
+    }
+}
+
+#[test]
+fn a_full_promotion_ends_a_running_check_and_another_one_does_not() {
+    let policy = ReleasePolicy {
+        checks_before: true,
+        checks_after: true,
+        ..policy()
+    };
+    for phase in [ReleasePhase::Checking, ReleasePhase::Draining] {
+        for (verb, served) in [(Verb::PromoteFull, DECLARED), (Verb::Promote, 'a')] {
+            let (_, cluster) = only_running('a', Faults::CHECKS_PENDING);
+            let mut cluster = cluster.with_running(DECLARED, REPLICAS);
+            let record = recorded_release(phase, 'a', DECLARED, REPLICAS);
+            cluster.selected = Revision::parse(record.active_revision.as_ref().unwrap());
+            let mut desired = desired(policy.clone(), REPLICAS);
+            desired.command = Some(format!("{}@{}", verb.as_str(), revision(DECLARED)));
+            let end = run_until_stable(&desired, &record, &cluster);
+            assert_eq!(
+                end.decision.select,
+                revision(served),
+                "{verb:?} in {phase:?}"
+            );
+        }
     }
 }
 
