@@ -29,6 +29,14 @@ impl Metrics {
         self.samples(name).map(|(_, value)| value).sum()
     }
 
+    /// Sum over the label sets of a counter or gauge that name this namespace.
+    #[must_use]
+    pub fn sum_in(&self, name: &str, namespace: &str) -> f64 {
+        let samples = self.samples(name);
+        let samples = samples.filter(|(labels, _)| label(labels, "namespace") == Some(namespace));
+        samples.map(|(_, value)| value).sum()
+    }
+
     /// A histogram, summed over all label sets.
     #[must_use]
     pub fn histogram(&self, name: &str) -> Histogram {

@@ -8,8 +8,8 @@ use http::{Method, Request};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::DeleteParams;
 use orlop_suites::{
-    WAIT_MAX, eventually, figure_seconds, fixture, in_namespace, readiness, send, wait_for_reason,
-    with,
+    Operator, WAIT_MAX, eventually, figure_seconds, fixture, in_namespace, readiness, send,
+    wait_for_reason, with,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -40,6 +40,7 @@ async fn deleted_objects_and_queues_of_a_broker_are_created_again_and_messages_a
 
         management.publish("jobs", 10).await?;
         rejected_messages_become_dead_letters(&management).await?;
+        the_dead_letter_is_in_the_metrics(&tier).await?;
         deleted_definitions_are_restored(&management).await?;
         jobs_without_a_declared_queue_are_counted(&tier).await?;
 
@@ -83,17 +84,88 @@ async fn messages_and_credentials_survive_a_changed_password_and_a_new_broker() 
         tier.create().await?;
         let after = tier.secret("auth", "admin-password").await?;
         ensure!(after == password, "the administrator has another password");
-        Management::of(&tier).await?.holds("jobs", 50).await
+        let management = Management::of(&tier).await?;
+        management.holds("jobs", 50).await?;
+        dead_letters_are_shown_requeued_and_purged(&tier, &management).await
     })
     .await
 }
 
 async fn rejected_messages_become_dead_letters(management: &Management) -> Result<()> {
-    let reject = json!({"count": 1, "ackmode": "reject_requeue_false", "encoding": "auto"});
-    let path = "/api/queues/orlop/jobs/get";
-    management.call(Method::POST, path, Some(reject)).await?;
+    management.reject("jobs", 1).await?;
     management.holds("jobs.dead", 1).await?;
     management.holds("jobs", 9).await
+}
+
+async fn the_dead_letter_is_in_the_metrics(tier: &DataTier<'_>) -> Result<()> {
+    let operator = Operator::of(&tier.namespace.cluster);
+    eventually(WAIT_MAX, "the dead letter is counted", async || {
+        let metrics = operator.metrics().await?;
+        let count = metrics.sum_in("orlop_queue_dead_letters", tier.namespace.name());
+        ensure!(count.total_cmp(&1.0).is_eq(), "the metric is {count}");
+        Ok(())
+    })
+    .await
+}
+
+/// `orlop queue`. The queue `jobs` holds the messages 0 to 49.
+async fn dead_letters_are_shown_requeued_and_purged(
+    tier: &DataTier<'_>,
+    management: &Management,
+) -> Result<()> {
+    let namespace = tier.namespace;
+    let queue = async |arguments: &[&str]| -> Result<Value> {
+        let arguments = [
+            &["queue"],
+            arguments,
+            &["-o", "json", "-n", namespace.name()],
+        ]
+        .concat();
+        let printed = namespace.cluster.orlop_succeeds(&arguments).await?;
+        Ok(serde_json::from_str(&printed)?)
+    };
+    management.reject("jobs", 12).await?;
+    eventually(WAIT_MAX, "the dead letters are listed", async || {
+        let listed = queue(&["list"]).await?;
+        let items = listed["items"].as_array().into_iter().flatten();
+        let counts: Value = items.map(|it| json!([it["queue"], it["ready"]])).collect();
+        let expected = json!([
+            ["jobs", 38],
+            ["jobs.retry.1", 0],
+            ["jobs.retry.2", 0],
+            ["jobs.dead", 12]
+        ]);
+        ensure!(counts == expected, "{listed}");
+        Ok(())
+    })
+    .await?;
+
+    // Of the dead letters, 1, 10 and 11 match.
+    let filter = "--filter=message 1";
+    for (limit, expected) in [("--limit=10", 3), ("--limit=2", 2)] {
+        let shown = queue(&["peek", "jobs.dead", filter, limit]).await?;
+        let items = shown["items"].as_array().into_iter().flatten();
+        let matches: Vec<_> = items
+            .map(|it| it.to_string().contains("message 1"))
+            .collect();
+        ensure!(matches == vec![true; expected], "{shown}");
+        management.holds("jobs.dead", 12).await?;
+    }
+    for (arguments, field, count, left) in [
+        (["requeue", "jobs", filter, "--limit=2"], "moved", 2, 10),
+        (["purge", "jobs.dead", filter, "--yes"], "deleted", 1, 9),
+        (
+            ["purge", "jobs.dead", "--limit=4", "--yes"],
+            "deleted",
+            4,
+            5,
+        ),
+    ] {
+        let result = queue(&arguments).await?;
+        ensure!(result[field] == count, "{arguments:?}: {result}");
+        management.holds("jobs.dead", left).await?;
+    }
+    management.holds("jobs", 40).await
 }
 
 async fn deleted_definitions_are_restored(management: &Management) -> Result<()> {
@@ -187,6 +259,13 @@ impl Management {
             ensure!(response == json!({"routed": true}), "{response}");
         }
         Ok(())
+    }
+
+    /// Rejects the first messages of a queue, as a client does that cannot use them.
+    async fn reject(&self, queue: &str, count: u32) -> Result<()> {
+        let reject = json!({"count": count, "ackmode": "reject_requeue_false", "encoding": "auto"});
+        let path = format!("/api/queues/orlop/{queue}/get");
+        self.call(Method::POST, &path, Some(reject)).await.map(drop)
     }
 
     async fn queues(&self) -> Result<BTreeSet<String>> {

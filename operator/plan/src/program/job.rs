@@ -26,6 +26,9 @@ use crate::{
     program::users,
 };
 
+/// Condition of a pod that a node drain, a preemption or a lost node ends.
+const DISRUPTED: &str = "DisruptionTarget";
+
 /// A Job that fails after this number of failed attempts.
 pub(crate) fn spec(template: PodTemplateSpec, attempts: i32, timeout: Duration) -> JobSpec {
     let timeout = timeout.as_millis().div_ceil(1000).max(1);
@@ -43,12 +46,11 @@ pub(crate) fn spec(template: PodTemplateSpec, attempts: i32, timeout: Duration) 
     }
 }
 
-/// If a node drain, a preemption or a lost node ends a pod, this does not count as a failed
-/// attempt.
+/// A disrupted pod does not count as a failed attempt.
 fn ignore_disruptions() -> PodFailurePolicy {
     let disrupted = PodFailurePolicyOnPodConditionsPattern {
         status: Some("True".to_owned()),
-        type_: "DisruptionTarget".to_owned(),
+        type_: DISRUPTED.to_owned(),
     };
     PodFailurePolicy {
         rules: vec![PodFailurePolicyRule {
@@ -84,7 +86,8 @@ pub(crate) fn ended_at(job: &Job) -> Option<Time> {
 
 /// Why the last failed attempt failed. A clause like that of [`result`].
 pub(crate) fn last_failure(job: &Job, observed: &Observed) -> Option<String> {
-    let failures = pods(job, observed).filter_map(|pod| {
+    let attempts = pods(job, observed).filter(|pod| !is_disrupted(pod));
+    let failures = attempts.filter_map(|pod| {
         let created = pod.metadata.creation_timestamp.as_ref();
         let name = pod.metadata.name.as_deref();
         Some((created.map(|time| time.0), name, diagnosis::failure(pod)?))
@@ -159,6 +162,12 @@ fn is_blocked(pod: &Pod) -> bool {
         || conditions.any(|it| it.type_ == "PodScheduled" && it.status == "False")
 }
 
+fn is_disrupted(pod: &Pod) -> bool {
+    let conditions = pod.status.iter().flat_map(|it| &it.conditions);
+    let mut conditions = conditions.flatten();
+    conditions.any(|it| it.type_ == DISRUPTED && it.status == "True")
+}
+
 fn phase(pod: &Pod) -> Option<&str> {
     pod.status.as_ref()?.phase.as_deref()
 }
@@ -183,6 +192,23 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_disrupted_pod_is_not_reported_as_a_failed_attempt() {
+        let job: Job = serde_json::from_value(json!({"metadata": {"uid": "uid-1"}})).unwrap();
+        for (is_disrupted, expected) in [("True", None), ("False", Some("was ended"))] {
+            let condition = json!({"type": "DisruptionTarget", "status": is_disrupted});
+            let pod = json!({
+                "metadata": {"labels": {labels::JOB_UID: "uid-1"}},
+                "status": {"phase": "Failed", "conditions": [condition]},
+            });
+            let observed = Observed {
+                pods: vec![serde_json::from_value(pod).unwrap()],
+                ..Observed::default()
+            };
+            assert_eq!(last_failure(&job, &observed).as_deref(), expected);
+        }
+    }
 
     #[test]
     fn a_job_counts_as_running_until_it_has_ended_or_cannot_start() {

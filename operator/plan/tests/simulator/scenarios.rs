@@ -137,6 +137,48 @@ fn a_name_that_another_owner_uses_is_reported_and_its_object_is_not_changed() {
 }
 
 #[test]
+fn a_disrupted_pod_uses_up_no_attempt_of_a_migration() {
+    let mut simulation = running_application();
+    set_release(
+        &mut simulation,
+        &json!({"migrate": {"args": ["up"], "timeout": "2m"}}),
+    );
+    set_image(&mut simulation, "example/frontend:2");
+    simulation.settle();
+    let name = format!("{FRONTEND}-migrate");
+    let job = simulation.api.get(Resource::Of(Kind::Job), &name).unwrap();
+    let spec = job.body.job().unwrap().spec.as_ref().unwrap();
+    let disrupted = json!({"type": "DisruptionTarget", "status": "True"});
+    let expected = json!({"rules": [{"action": "Ignore", "onPodConditions": [disrupted]}]});
+    assert_eq!(json!(spec.pod_failure_policy), expected);
+}
+
+#[test]
+fn a_paused_release_says_how_it_continues() {
+    let mut simulation = running_application();
+    set_image(&mut simulation, "example/frontend:2");
+    let services = Resource::Of(Kind::AppService);
+    let is_releasing = |simulation: &Simulation| {
+        let service = simulation.api.get(services, FRONTEND).unwrap();
+        let status = service.body.app_service().unwrap().status.as_ref();
+        status.unwrap().record.release.is_some()
+    };
+    for _ in 0..3000 {
+        if !is_releasing(&simulation) {
+            expect_ok(simulation.step());
+        }
+    }
+    user_actions::command_declared(&mut simulation, FRONTEND, Verb::Pause);
+    simulation.settle();
+    let (_, message) = ready_condition(&simulation);
+    let expected = "its release is paused; run `orlop release resume`";
+    assert!(message.contains(expected), "{message}");
+    user_actions::command_declared(&mut simulation, FRONTEND, Verb::Resume);
+    simulation.settle();
+    assert_recovered(&mut simulation);
+}
+
+#[test]
 fn a_failed_check_is_reported_and_the_old_revision_serves() {
     for when in ["BeforeSwitch", "AfterSwitch"] {
         let mut simulation = running_application();

@@ -230,6 +230,32 @@ fn errors_that_workers_report_are_in_the_status() {
 }
 
 #[test]
+fn a_pool_is_ready_again_when_its_handler_is_repaired() {
+    let after_failures = |in_a_row, ago_millis| WorkerStats {
+        handler_failure: Some(HandlerFailure {
+            message: "handler answered 500".to_owned(),
+            in_a_row,
+            ago_millis: Millis(ago_millis),
+        }),
+        ..statistics()
+    };
+    // A job succeeds, or no further job shows the state of the handler.
+    for repaired in [after_failures(0, 2), after_failures(5, 120_000)] {
+        let mut simulation = SimulatedPool::idle();
+        simulation.now += SignedDuration::from_secs(1);
+        simulation.set_queue_statistics(200, 0, None);
+        simulation.settle();
+        simulation.set_worker_statistics(after_failures(5, 1));
+        simulation.settle();
+        assert_eq!(simulation.ready().1, Reason::HandlerFailing);
+        simulation.set_worker_statistics(repaired);
+        simulation.settle();
+        assert_eq!(simulation.ready(), ("True".to_owned(), Reason::Available));
+        assert_eq!(simulation.pool.status.unwrap().cause, None);
+    }
+}
+
+#[test]
 fn a_handler_without_replicas_is_named_as_the_cause() {
     let mut simulation = SimulatedPool::idle();
     simulation.now += SignedDuration::from_secs(1);
