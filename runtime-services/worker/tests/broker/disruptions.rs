@@ -91,7 +91,9 @@ async fn no_disruption_loses_or_repeats_finished_jobs() {
         let done = handler.jobs_done();
         let share = (jobs - done) / (disruptions.len() - index + 1);
         let progress = done + share;
-        first_slow.store(progress + share / 2, Ordering::SeqCst);
+        // Jobs that have failed wait at the end of the queue.
+        let failed = progress / (FAILING_EVERY - 1);
+        first_slow.store(progress + failed + share / 2, Ordering::SeqCst);
         until("the worker makes progress", async || {
             handler.jobs_done() >= progress
         })
