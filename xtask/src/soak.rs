@@ -10,7 +10,7 @@ use crate::cluster::{Layout, packages};
 use crate::progress::Progress;
 use crate::stages::Stages;
 use crate::test::{
-    Job, Needs, Pool, Programs, Report, restart_of_broker, with_kubeconfig, with_services,
+    Job, Needs, Pool, Programs, Report, disruptions_of_broker, with_kubeconfig, with_services,
 };
 use crate::{delivery, released, up, workspace};
 
@@ -33,7 +33,7 @@ pub(crate) const VERB: Verb = Verb {
             ),
             (
                 "jobs",
-                "Jobs with killed workers, a restarted broker and an absent handler",
+                "Jobs with killed workers, broker restarts, alarms and an absent handler",
             ),
             (
                 "monitoring",
@@ -132,10 +132,7 @@ const JOBS: Soak = Soak {
         ("ORLOP_TEST_HANDLER_ABSENCES", "10"),
         ("ORLOP_TEST_KILLS", "100"),
     ],
-    prepare: |layout, _| {
-        let name = "ORLOP_TEST_RABBITMQ_RESTART".to_owned();
-        Ok(vec![(name, restart_of_broker(layout))])
-    },
+    prepare: |layout, _| Ok(disruptions_of_broker(layout)),
     ..LIVE
 };
 

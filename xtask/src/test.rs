@@ -19,7 +19,7 @@ use self::durations::Durations;
 pub(crate) use self::pool::{Job, Pool};
 pub(crate) use self::programs::{Needs, Programs};
 pub(crate) use self::report::Report;
-pub(crate) use self::services::{restart_of_broker, with_services};
+pub(crate) use self::services::{disruptions_of_broker, with_services};
 use crate::arguments::{Help, Verb, choose, text};
 use crate::cargo::Profile;
 use crate::cluster::{self, Layout, packages};

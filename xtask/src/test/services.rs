@@ -50,17 +50,35 @@ pub(crate) fn with_services(
     outcomes
 }
 
-/// A shell command that restarts RabbitMQ and returns when it is ready.
-pub(crate) fn restart_of_broker(layout: &Layout) -> String {
+/// Variables with the shell commands by which a test restarts RabbitMQ, and raises and ends a memory
+/// alarm.
+pub(crate) fn disruptions_of_broker(layout: &Layout) -> Vec<(String, String)> {
     let kubectl = format!(
         "'{}' kubectl --kubeconfig='{}' --namespace={NAMESPACE}",
         layout.bin().join("cluster").display(),
         layout.kubeconfig().display()
     );
-    format!(
-        "{kubectl} delete pod {TIER}-nodes-0 --timeout={READY_SECS}s && \
-         {kubectl} rollout status statefulset/{TIER}-nodes --timeout={READY_SECS}s"
-    )
+    let restart = format!(
+        "{kubectl} delete pod {TIER}-0 --timeout={READY_SECS}s && \
+         {kubectl} rollout status statefulset/{TIER} --timeout={READY_SECS}s"
+    );
+    // The image has no `rabbitmqctl`. This is the call of its `set_vm_memory_high_watermark`.
+    let memory_limit = |fraction: &str| {
+        format!(
+            "{kubectl} exec {TIER}-0 -- erl -noshell -name alarm@127.0.0.1 -dist_listen false -eval '\
+             Node = list_to_atom(os:getenv(\"RABBITMQ_NODENAME\")), \
+             erlang:set_cookie(Node, list_to_atom(os:getenv(\"RABBITMQ_ERLANG_COOKIE\"))), \
+             ok = erpc:call(Node, vm_memory_monitor, set_vm_memory_high_watermark, [{fraction}], 60000), \
+             halt().'"
+        )
+    };
+    [
+        ("RESTART", restart),
+        ("RAISE_ALARM", memory_limit("0.001")),
+        ("END_ALARM", memory_limit("0.6")),
+    ]
+    .map(|(name, command)| (format!("ORLOP_TEST_RABBITMQ_{name}"), command))
+    .into()
 }
 
 /// A RabbitMQ for tests.

@@ -1,5 +1,6 @@
 //! Tests that run side by side. Each of them touches only its own namespace.
 
+mod admission;
 mod application_jobs;
 mod at_rest;
 mod broker;
