@@ -75,7 +75,7 @@ struct Soak {
 
 type Prepare = fn(&Layout, Progress) -> Result<Vec<(String, String)>>;
 
-const SOAKS: [(&str, &Soak); 8] = [
+const SOAKS: [(&str, &Soak); 9] = [
     ("complete", &COMPLETE),
     ("delivery", &DELIVERY),
     ("jobs", &JOBS),

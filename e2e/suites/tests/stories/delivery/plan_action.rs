@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use axum::{Router, extract::State};
 use http::{HeaderMap, Method, StatusCode, Uri, header::AUTHORIZATION};
 use orlop_suites::{
-    Cluster, TestNamespace, WAIT_MAX, built, document, eventually, fixture, in_namespace, with,
+    Cluster, TestNamespace, WAIT_MAX, built, document, fixture, in_namespace, with,
 };
 use serde_json::{Value, json};
 use tokio::{net::TcpListener, process::Command};
@@ -40,12 +40,9 @@ async fn the_action_keeps_one_comment_current_and_fails_on_data_loss() -> Result
         );
         job.has_comment("DatabaseTier/idle-db")?;
 
-        namespace.apply(&with_data).await?;
-        eventually(WAIT_MAX, "the database has a claim", async || {
-            ensure!(volume_claims(namespace).await?.len() == 1, "it has none");
-            Ok(())
-        })
-        .await?;
+        namespace.start(&with_data).await?;
+        let claims = volume_claims(namespace).await?;
+        ensure!(claims.len() == 1, "the claims are {claims:?}");
         // The database belongs to a tool that uses server-side apply, so the plan keeps it.
         let failure = job.failure(namespace, &without, &[]).await?;
         ensure!(failure.contains("::error::The manifests omit"), "{failure}");
