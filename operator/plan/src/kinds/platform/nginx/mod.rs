@@ -90,6 +90,8 @@ fn health() -> String {
 ///
 /// `$orlop_error` depends on the status first, so that other responses need no regular expression.
 ///
+/// `$orlop_route` is not initialized for a request that matches no route or is invalid.
+///
 /// A request needs about 12 KiB besides its buffers, which `request_pool_size` allocates at once.
 ///
 /// A header of 32 KiB fits into a buffer of 40 KiB together with its name and the status line.
@@ -142,6 +144,7 @@ http {
 
     http2 on;
     server_tokens off;
+    uninitialized_variable_warn off;
     absolute_redirect off;
     underscores_in_headers on;
     request_pool_size 16k;

@@ -83,7 +83,6 @@ impl<'a> Server<'a> {
             directives.push(format!("ssl_certificate {};", file("tls.crt")));
             directives.push(format!("ssl_certificate_key {};", file("tls.key")));
         }
-        directives.push("set $orlop_route '';".to_owned());
         directives.push(format!("include {DIRECT_REQUESTS};"));
         if self.routes.iter().all(|it| !path(it.route).is_empty()) {
             directives.push("location / { return 404; }".to_owned());
