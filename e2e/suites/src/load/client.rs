@@ -7,7 +7,7 @@ use std::{
     ops::Range,
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicU16, Ordering},
+        atomic::{AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -41,7 +41,7 @@ pub(super) struct Client {
     /// At most [`IDLE`] more than the requests that were open at once.
     idle: Mutex<VecDeque<Connection>>,
     /// Number of [`PORTS`] that were used.
-    ports: AtomicU16,
+    ports: AtomicUsize,
 }
 
 /// Response of the server, and the pod that sent it.
@@ -57,7 +57,7 @@ impl Client {
             address,
             started,
             idle: Mutex::default(),
-            ports: AtomicU16::new(0),
+            ports: AtomicUsize::new(0),
         }
     }
 
@@ -146,7 +146,7 @@ impl Client {
     fn socket(&self) -> Result<TcpSocket> {
         for _ in PORTS {
             let next = self.ports.fetch_add(1, Ordering::Relaxed);
-            let port = PORTS.start + next % (PORTS.end - PORTS.start);
+            let port = PORTS.start + u16::try_from(next % PORTS.len())?;
             let socket = TcpSocket::new_v4()?;
             // The kernel holds the port of a closed connection for a while.
             socket.set_reuseaddr(true)?;
