@@ -31,7 +31,7 @@ async fn an_application_is_ready_and_edits_are_restored_under_a_mutating_policy(
         let node = sets.get("admitted-cache-0-0").await?.spec;
         ensure_changed(node.map(|spec| spec.template).as_ref())?;
 
-        let edit = json!({"spec": {"template": {"spec": {"terminationGracePeriodSeconds": 1}}}});
+        let edit = json!({"spec": {"template": {"spec": {"terminationGracePeriodSeconds": 7}}}});
         let edit = Patch::Merge(edit);
         deployments
             .patch(EDGE, &PatchParams::default(), &edit)

@@ -20,10 +20,22 @@ pub fn admitted_changes(
     stored: &Object,
 ) -> Result<Option<String>, serde_json::Error> {
     let (desired, live) = (sent.to_value()?, stored.to_value()?);
-    let differences = diff::differences(&desired, &live);
+    let mut differences = diff::differences(&desired, &live);
+    if sent.kind().is_own() {
+        // Most lists of these kinds have keys, so a write keeps the items that users have added.
+        differences.retain(|difference| !has_further_items(difference));
+    }
     let changes: Vec<_> = differences.iter().map(fingerprint).collect();
     let changes = changes.join(",");
     Ok((changes != recorded(stored)).then_some(changes))
+}
+
+fn has_further_items(difference: &Difference<'_>) -> bool {
+    let lists = difference
+        .desired
+        .as_array()
+        .zip(difference.live.as_array());
+    lists.is_some_and(|(desired, live)| live.len() > desired.len())
 }
 
 /// Whether the API server has made this difference when the operator wrote the object.
@@ -139,6 +151,18 @@ mod tests {
         // The fingerprint of a Deployment does not contain its replicas.
         let scaled = edited(&desired, "/spec/replicas", json!(3));
         assert!(sent(&scaled, Some(&live)).is_some());
+    }
+
+    #[test]
+    fn an_item_that_a_user_has_added_to_a_component_is_not_recorded() {
+        let broker = |queues: Value| {
+            let spec = json!({"rabbitmq": {"queues": queues}});
+            let broker = json!({"metadata": {"name": "mq"}, "spec": spec});
+            Object::from_value(Kind::BrokerTier, broker).unwrap()
+        };
+        let sent = broker(json!([{"name": "jobs"}]));
+        let stored = broker(json!([{"name": "jobs"}, {"name": "added"}]));
+        assert_eq!(admitted_changes(&sent, &stored).unwrap(), None);
     }
 
     #[test]
