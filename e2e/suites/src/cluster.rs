@@ -17,7 +17,7 @@ use rustix::process::Pid;
 use serde_json::Value;
 use tokio::process::Command;
 
-use crate::audit::AuditLog;
+use crate::{WAIT_MAX, audit::AuditLog};
 
 /// Variable with the path of the cluster's kubeconfig.
 const KUBECONFIG: &str = "ORLOP_KUBECONFIG";
@@ -166,6 +166,16 @@ impl Cluster {
         let name = format!("xtask zone {verb} {zone}");
         self.run(command, &name, PROGRAM_WITHIN).await?;
         Ok(())
+    }
+
+    /// Starts the components of the cluster that do not run.
+    ///
+    /// # Errors
+    /// When xtask fails.
+    pub async fn start_components(&self) -> Result<()> {
+        let mut command = Command::new(built("xtask")?);
+        command.args(["up", "--cluster-only"]);
+        self.run(command, "xtask up", WAIT_MAX).await.map(drop)
     }
 
     /// Address of the control plane, which runs on this machine.

@@ -14,6 +14,7 @@ use rustix::{
 use crate::Cluster;
 
 const API_SERVER: &str = "kube-apiserver";
+const CONTROLLER_MANAGER: &str = "kube-controller-manager";
 
 /// Memory of a process, in bytes.
 #[derive(Clone, Copy, Debug)]
@@ -59,6 +60,15 @@ pub fn kill(pod: &Pod) -> Result<()> {
     Ok(())
 }
 
+/// Kills the controller manager of the local cluster. [`Cluster::start_components`] starts it again.
+///
+/// # Errors
+/// When the recorded process is not the controller manager.
+pub async fn kill_controller_manager(cluster: &Cluster) -> Result<()> {
+    let pid = component(cluster, CONTROLLER_MANAGER).await?;
+    kill_process(pid, Signal::KILL).context("failed to kill the controller manager")
+}
+
 /// Stopped processes. They keep their connections and do not respond. They continue when this value
 /// is dropped.
 #[derive(Debug)]
@@ -87,10 +97,7 @@ impl Paused {
     /// # Errors
     /// When the recorded process is not the API server.
     pub async fn api_server(cluster: &Cluster) -> Result<Self> {
-        let pid = cluster.process(API_SERVER).await?;
-        let command = fs::read_to_string(format!("/proc/{}/cmdline", pid.as_raw_pid()))?;
-        let is_api_server = command.split('\0').any(|word| word == API_SERVER);
-        ensure!(is_api_server, "process {pid:?} is not {API_SERVER}");
+        let pid = component(cluster, API_SERVER).await?;
         kill_process(pid, Signal::STOP).context("failed to stop the API server")?;
         Ok(Self(vec![pid]))
     }
@@ -104,6 +111,15 @@ impl Drop for Paused {
             }
         }
     }
+}
+
+/// The recorded process of a component of the control plane, if it still is this component.
+async fn component(cluster: &Cluster, name: &str) -> Result<Pid> {
+    let pid = cluster.process(name).await?;
+    let command = fs::read_to_string(format!("/proc/{}/cmdline", pid.as_raw_pid()))?;
+    let is_component = command.split('\0').any(|word| word == name);
+    ensure!(is_component, "process {pid:?} is not {name}");
+    Ok(pid)
 }
 
 fn pid(pod: &Pod) -> Result<Pid> {

@@ -8,7 +8,8 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::{ResourceExt as _, api::ListParams};
 use orlop_suites::{
     ReleaseTarget, TestNamespace, WAIT_MAX, eventually, figure, in_namespace, observe_for,
-    process::Paused, soak_value,
+    process::{Paused, kill_controller_manager},
+    soak_value,
 };
 use serde_json::json;
 
@@ -34,10 +35,14 @@ async fn without_the_api_server_no_pod_ends_and_the_release_completes_afterwards
         let began = load.elapsed();
         {
             let _paused = Paused::api_server(&namespace.cluster).await?;
+            // In other clusters it loses its Lease and exits. The local one has no Lease, so it
+            // would mark all nodes and pods as not ready when the API server returns.
+            kill_controller_manager(&namespace.cluster).await?;
             observe_for(outage, "the API server does not respond").await;
         }
         let ended = load.elapsed();
         let returned = Timestamp::now();
+        namespace.cluster.start_components().await?;
         let after = eventually(WAIT_MAX, "the API server responds", async || {
             restarts(namespace).await
         })
