@@ -28,8 +28,7 @@ use crate::progress::Progress;
 use crate::stages::Stages;
 use crate::{delivery, go, images, up, workspace};
 
-/// Tests of the cluster that run side by side while the machine has capacity. More would need more
-/// CPU requests than the nodes have.
+/// Most tests of the cluster that run side by side. Fewer run on a busy machine.
 const AT_ONCE: usize = 6;
 
 pub(crate) const VERB: Verb = Verb {

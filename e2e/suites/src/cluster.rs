@@ -136,9 +136,7 @@ impl Cluster {
     /// # Errors
     /// When it fails or does not end in time.
     pub async fn script(&self, path: &str, namespace: &str, within: Duration) -> Result<String> {
-        let script = Path::new(env!("CARGO_MANIFEST_DIR"))
-            .join("../..")
-            .join(path);
+        let script = crate::repository(path);
         let kubectl = self.state().join("bin/cluster");
         let mut command = Command::new(script);
         command

@@ -36,7 +36,12 @@ mod release_target;
 mod shop;
 mod zones;
 
-use std::{env, str::FromStr, time::Duration};
+use std::{
+    env,
+    path::{Path, PathBuf},
+    str::FromStr,
+    time::Duration,
+};
 
 use anyhow::{Context as _, Result};
 
@@ -57,6 +62,14 @@ pub use readiness::{Readiness, ensure_explained, readiness, ready_object, wait_f
 pub use registry::EmptyRegistry;
 pub use release_target::ReleaseTarget;
 pub use shop::{Shop, Visits};
+
+/// Absolute path of a file or folder of the repository.
+#[must_use]
+pub fn repository(path: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../..")
+        .join(path)
+}
 
 /// Prints a measured figure, which the runner repeats in its report.
 pub fn figure(name: &str, value: impl std::fmt::Display, unit: &str) {

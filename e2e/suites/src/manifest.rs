@@ -1,7 +1,5 @@
 //! Manifests of examples and fixtures.
 
-use std::path::Path;
-
 use anyhow::{Context as _, Result, bail};
 use serde_json::Value;
 
@@ -10,9 +8,7 @@ use serde_json::Value;
 /// # Errors
 /// When the file cannot be read or is not YAML.
 pub fn documents(path: &str) -> Result<Vec<Value>> {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../..")
-        .join(path);
+    let file = crate::repository(path);
     let text = std::fs::read_to_string(&file)
         .with_context(|| format!("failed to read {}", file.display()))?;
     serde_saphyr::from_multiple(&text).with_context(|| format!("{path} is not YAML"))

@@ -207,6 +207,14 @@ impl TestNamespace {
     /// objects in the background.
     async fn delete(&self) -> Result<()> {
         self.begin_deletion().await?;
+        self.no_pod_is_left().await
+    }
+
+    /// Waits until the namespace has no pods.
+    ///
+    /// # Errors
+    /// When this takes too long.
+    pub async fn no_pod_is_left(&self) -> Result<()> {
         let pods = self.api::<Pod>();
         eventually(WAIT_MAX, "the test's pods have ended", async || {
             let left = pods.list(&ListParams::default()).await?.items.len();

@@ -13,17 +13,11 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use anyhow::{Context as _, Result, ensure};
-use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use anyhow::{Context as _, Result};
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::{ResourceExt as _, api::ListParams};
-use orlop_suites::{TestNamespace, WAIT_MAX, eventually};
+use orlop_suites::{TestNamespace, repository};
 use tokio::process::Command;
-
-fn repository(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../..")
-        .join(path)
-}
 
 /// A path that the soak has prepared.
 fn prepared(variable: &str) -> Result<PathBuf> {
@@ -42,16 +36,6 @@ async fn volume_claims(namespace: &TestNamespace) -> Result<BTreeSet<String>> {
     let claims = claims.list(&ListParams::default()).await?.into_iter();
     let kept = claims.filter(|claim| claim.metadata.deletion_timestamp.is_none());
     Ok(kept.filter_map(|claim| claim.uid()).collect())
-}
-
-async fn no_pod_is_left(namespace: &TestNamespace) -> Result<()> {
-    let pods = namespace.api::<Pod>();
-    eventually(WAIT_MAX, "all pods have ended", async || {
-        let left = pods.list(&ListParams::default()).await?.items.len();
-        ensure!(left == 0, "{left} pods are left");
-        Ok(())
-    })
-    .await
 }
 
 /// A folder for one test. It is removed when the value is dropped.

@@ -3,7 +3,7 @@
 //! The local cluster has no Prometheus operator. This module converts the monitors as that operator
 //! does, and rejects fields that it does not convert.
 
-use std::{collections::BTreeMap, path::Path};
+use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result};
 use orlop_suites::{Cluster, OPERATOR_NAMESPACE};
@@ -26,7 +26,7 @@ pub(super) struct PanelQuery {
 impl Chart {
     /// Renders the chart with all monitoring objects. `settings` are arguments of `--set-json`.
     pub(super) async fn render(cluster: &Cluster, settings: &[String]) -> Result<Self> {
-        let chart = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../charts/orlop");
+        let chart = orlop_suites::repository("charts/orlop");
         let chart = chart.display().to_string();
         let mut arguments = vec!["template", "orlop", &chart, "-n", OPERATOR_NAMESPACE];
         arguments.extend(["--kube-version=1.36.0", "--set=crds.enabled=false"]);

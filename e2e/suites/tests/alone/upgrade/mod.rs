@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     env, iter,
-    path::{Path, PathBuf},
+    path::PathBuf,
     sync::atomic::{AtomicBool, Ordering},
     time::Duration,
 };
@@ -209,7 +209,7 @@ impl Version {
 
     fn current() -> Result<Self> {
         Ok(Self {
-            chart: Path::new(env!("CARGO_MANIFEST_DIR")).join("../../charts/orlop"),
+            chart: orlop_suites::repository("charts/orlop"),
             images: env::var(IMAGES).context(IMAGES)?,
         })
     }

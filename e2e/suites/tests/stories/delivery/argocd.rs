@@ -16,7 +16,7 @@ use orlop_suites::{
 use serde_json::{Value, json};
 
 use self::instance::ArgoCd;
-use super::{no_pod_is_left, volume_claims};
+use super::volume_claims;
 
 #[tokio::test]
 #[ignore = "needs Argo CD"]
@@ -58,7 +58,7 @@ async fn the_shop_is_synced_reports_a_broken_image_and_keeps_its_data_when_prune
 
         let claims = volume_claims(namespace).await?;
         argo.deliver(&[], "Healthy").await?;
-        no_pod_is_left(namespace).await?;
+        namespace.no_pod_is_left().await?;
         let left = volume_claims(namespace).await?;
         ensure!(
             left == claims && left != BTreeSet::new(),

@@ -12,7 +12,7 @@ use orlop_suites::{
 };
 use serde_json::{Value, json};
 
-use super::{Scratch, no_pod_is_left, prepared, repository, volume_claims};
+use super::{Scratch, prepared, repository, volume_claims};
 
 /// Longer than the modules wait.
 const TOFU_WITHIN: Duration = Duration::from_mins(15);
@@ -231,7 +231,7 @@ impl<'a> Tofu<'a> {
         self.run(&["destroy", "-auto-approve"]).await?;
         let left = self.namespace.api::<AppPlatform>().get_opt(name).await?;
         ensure!(left.is_none(), "the application stays");
-        no_pod_is_left(self.namespace).await?;
+        self.namespace.no_pod_is_left().await?;
         let after = volume_claims(self.namespace).await?;
         ensure!(after == before, "only these claims are left: {after:?}");
         Ok(())
