@@ -11,6 +11,9 @@ inputs:
   context:
     description: Context of the kubeconfig. Empty means the current one.
     default: ""
+  field-manager:
+    description: Field manager of the tool that applies the manifests on the server. Empty means `orlop apply`.
+    default: ""
   force-conflicts:
     description: Plan as if fields of other tools were overwritten. `true` or `false`.
     default: "false"
@@ -45,6 +48,7 @@ runs:
       FILES: ${{ inputs.files }}
       NAMESPACE: ${{ inputs.namespace }}
       CONTEXT: ${{ inputs.context }}
+      FIELD_MANAGER: ${{ inputs.field-manager }}
       FORCE_CONFLICTS: ${{ inputs.force-conflicts }}
       ALLOW_DATA_LOSS: ${{ inputs.allow-data-loss }}
       ORLOP: ${{ inputs.orlop }}

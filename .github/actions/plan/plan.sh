@@ -3,8 +3,6 @@
 set -euo pipefail
 shopt -s inherit_errexit
 
-readonly UNDECLARED='The manifests omit a component with volumes that another tool has applied. That tool may destroy them'
-
 here=$(cd "$(dirname "$0")" && pwd)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
@@ -22,23 +20,14 @@ main() {
     fi
     jq --raw-output '"has-changes=\(.hasChanges)\ndestroys-data=\(.destroysData)"' "$scratch/json" \
         >> "$GITHUB_OUTPUT"
-    local destroys undeclared
+    local destroys keeps
     destroys=$(jq .destroysData "$scratch/json")
-    undeclared=$(keeps_undeclared_data) || { show "$scratch/errors"; fail 'failed to render the manifests'; }
-    [ "$undeclared" = false ] || sed -i "1a\\\\n**$UNDECLARED.**" "$scratch/markdown"
+    keeps=$(jq .keepsForeignFields "$scratch/json")
     publish
     [ "$ALLOW_DATA_LOSS" = false ] || return 0
     [ "$destroys" = false ] || fail 'the plan destroys data; set allow-data-loss if that is intended'
-    [ "$undeclared" = false ] || fail "$UNDECLARED; set allow-data-loss if that is intended"
-}
-
-# Prints whether a component with volumes stays although the manifests do not have it. `orlop` keeps the
-# fields of a tool that uses server-side apply, but that tool itself removes them.
-keeps_undeclared_data() {
-    "$ORLOP" render "${manifests[@]}" -o json 2> "$scratch/errors" | jq --slurpfile plan "$scratch/json" '
-        [.items[] | {kind, name: .metadata.name}, (.metadata.ownerReferences[]? | {kind, name})] as $declared |
-        $plan[0].components | any(
-            .change != "deleted" and .data.kept != [] and ({kind, name} | IN($declared[]) | not))'
+    [ "$keeps" = false ] ||
+        fail 'the manifests omit fields that another tool has applied; set field-manager to plan their removal'
 }
 
 fail() {
@@ -56,6 +45,7 @@ read_inputs() {
     [ "${#manifests[@]}" -gt 0 ] || fail 'files must name a manifest'
     [ -z "$NAMESPACE" ] || arguments+=("--namespace=$NAMESPACE")
     [ -z "$CONTEXT" ] || arguments+=("--context=$CONTEXT")
+    [ -z "$FIELD_MANAGER" ] || arguments+=("--field-manager=$FIELD_MANAGER")
     [ "$FORCE_CONFLICTS" = false ] || arguments+=(--force-conflicts)
 }
 

@@ -55,7 +55,7 @@ pub use load::{Load, LoadReport, Outcome, RequestKind, RequestStream};
 pub use local_operator::LocalOperator;
 pub use manifest::{document, documents, fixture, with};
 pub use metrics::{Histogram, Metrics};
-pub use namespace::{NAMESPACE_PREFIX, TestNamespace, in_namespace};
+pub use namespace::{DEVELOPER, NAMESPACE_PREFIX, TestNamespace, in_namespace};
 pub use objects::{Identity, differences, normalised, operator_objects};
 pub use operator::{OPERATOR_NAMESPACE, Operator};
 pub use readiness::{Readiness, ensure_explained, readiness, ready_object, wait_for_reason};

@@ -29,7 +29,7 @@ pub const NAMESPACE_PREFIX: &str = "suite-";
 /// Label with the id of the process that uses the namespace.
 const PROCESS: &str = "suites.test/process";
 /// Field manager of a developer who applies a manifest.
-const DEVELOPER: &str = "developer";
+pub const DEVELOPER: &str = "developer";
 /// Time that pods of a deleted namespace get to stop. Nothing uses them any more.
 const GRACE_SECS: u32 = 1;
 

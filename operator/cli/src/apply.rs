@@ -12,6 +12,7 @@ use kube::{
 };
 use serde_json::{Value, json};
 
+pub(crate) use self::ownership::applied_by_others;
 use crate::{
     Failure,
     args::{Apply, Connection},
@@ -61,6 +62,8 @@ pub(crate) async fn run(args: &Apply, connection: &Connection) -> Result<(), Fai
 pub(crate) struct Applied<'a> {
     pub(crate) manifest: &'a Manifest,
     pub(crate) namespace: String,
+    /// This program, or the tool whose apply is planned.
+    pub(crate) manager: &'a str,
 }
 
 /// Returns the objects of the files with their namespaces.
@@ -77,6 +80,7 @@ pub(crate) async fn objects<'a>(
             Applied {
                 manifest,
                 namespace: namespace.unwrap_or(cluster.namespace()).to_owned(),
+                manager: FIELD_MANAGER,
             }
         })
         .collect();
@@ -107,14 +111,14 @@ async fn check_new_objects(
     }
 }
 
-fn parameters(force: bool) -> PatchParams {
-    PatchParams {
-        force,
-        ..PatchParams::apply(FIELD_MANAGER).validation_strict()
-    }
-}
-
 impl Applied<'_> {
+    fn parameters(&self, force: bool) -> PatchParams {
+        PatchParams {
+            force,
+            ..PatchParams::apply(self.manager).validation_strict()
+        }
+    }
+
     fn kind(&self) -> &'static str {
         self.manifest.object.kind()
     }
@@ -137,7 +141,7 @@ impl Applied<'_> {
         if self.remove_emptied(&api, force).await? {
             self.take_over(&api).await?;
         }
-        let stored = self.send(&api, &self.body(), &parameters(force)).await;
+        let stored = self.send(&api, &self.body(), &self.parameters(force)).await;
         let stored = stored.map_err(|error| self.refusal(error))?;
         println!("{title} applied in {namespace}");
         let managed = stored.metadata.managed_fields.unwrap_or_default();

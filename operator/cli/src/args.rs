@@ -141,6 +141,9 @@ pub(crate) struct Plan {
     /// Plan to take over fields that another tool has set
     #[arg(long)]
     pub(crate) force_conflicts: bool,
+    /// Plan the server-side apply of another tool, for example `kustomize-controller` for Flux
+    #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    pub(crate) field_manager: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -25,7 +25,7 @@ use std::{
 
 use anyhow::{Context as _, anyhow, ensure};
 use jiff::Timestamp;
-use orlop_plan::{Kind, Object, fingerprint};
+use orlop_plan::{Kind, Object, ObjectName, fingerprint};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -35,7 +35,7 @@ use self::{
 };
 use crate::{
     Failure,
-    apply::{self, Applied},
+    apply::{self, Applied, FIELD_MANAGER},
     args::{Connection, Format, Plan, PlanFormat},
     cluster::Cluster,
     manifest::{self, Manifests},
@@ -52,12 +52,19 @@ const SIZE_MAX: u64 = 16 << 20;
 pub(crate) async fn run(args: &Plan, connection: &Connection) -> Result<ExitCode, Failure> {
     let manifests = read_manifests(&args.files.files)?;
     let cluster = Cluster::connect(connection).await?;
-    let applied = apply::objects(&cluster, connection, &manifests).await?;
+    let mut applied = apply::objects(&cluster, connection, &manifests).await?;
+    if let Some(manager) = &args.field_manager {
+        for object in &mut applied {
+            object.manager = manager;
+        }
+    }
     let input = Input {
         files: args.files.files.clone(),
         fingerprint: fingerprint_of(&manifests),
         namespace: connection.namespace.clone(),
-        force_conflicts: args.force_conflicts,
+        // Flux and Argo CD always force their applies.
+        force_conflicts: args.force_conflicts || args.field_manager.is_some(),
+        field_manager: args.field_manager.clone(),
     };
     let document = make(&cluster, &applied, input).await?;
     match args.output {
@@ -123,7 +130,10 @@ async fn make(
             reads += 1;
             ensure!(reads < READS_MAX, "failed to read all objects of {name}");
         };
-        components.extend(changes::components(&namespace, &forecasts)?);
+        let mut changed = changes::components(&namespace, &forecasts)?;
+        let manager = input.field_manager.as_deref();
+        add_foreign_fields(&mut changed, &declared, manager.unwrap_or(FIELD_MANAGER));
+        components.extend(changed);
         versions.extend(declared.iter().map(|object| {
             let live = namespace.objects.get(&object.name());
             json!(live.map(|it| (&it.metadata().uid, it.metadata().generation)))
@@ -132,6 +142,23 @@ async fn make(
     let effects: Vec<_> = components.iter().map(Component::effect).collect();
     let fingerprint = fingerprint(&json!([versions, effects]));
     Ok(Document::new(components, has_settings, input, fingerprint))
+}
+
+/// `declared` are the results of the dry runs.
+fn add_foreign_fields(components: &mut [Component], declared: &[Object], manager: &str) {
+    for object in declared {
+        let ObjectName { kind, name } = object.name();
+        let mut components = components.iter_mut();
+        let Some(component) = components.find(|it| it.kind == kind.as_str() && it.name == name)
+        else {
+            continue;
+        };
+        let managed = object.metadata().managed_fields.as_deref();
+        for field in apply::applied_by_others(managed.unwrap_or_default(), manager) {
+            let paths = component.foreign_fields.entry(field.manager).or_default();
+            paths.push(field.path);
+        }
+    }
 }
 
 /// What `apply --plan` needs of a plan in JSON.
@@ -151,7 +178,12 @@ impl SavedPlan {
         if value["schemaVersion"] != SCHEMA_VERSION {
             return Err(anyhow!("`schemaVersion` must be {SCHEMA_VERSION}").context(failed()));
         }
-        serde_json::from_value(value).with_context(failed)
+        let plan: Self = serde_json::from_value(value).with_context(failed)?;
+        ensure!(
+            plan.input.field_manager.is_none(),
+            "{name} was made with `--field-manager`, so only that tool can apply it"
+        );
+        Ok(plan)
     }
 
     /// Reads the planned manifests: from `files`, or else from the files that the plan names.

@@ -12,9 +12,7 @@ use kube::{
 };
 use serde_json::Value;
 
-use super::{
-    Applied, CONFLICTS_MAX, FIELD_MANAGER, UPDATE_MANAGER, omitted, ownership, parameters,
-};
+use super::{Applied, CONFLICTS_MAX, UPDATE_MANAGER, omitted, ownership};
 use crate::cluster::Cluster;
 
 /// The stored object, and the owners of its fields.
@@ -94,7 +92,7 @@ impl Applied<'_> {
         force: bool,
     ) -> kube::Result<DynamicObject> {
         let body = self.filled(live);
-        let dry = |force| -> PatchParams { parameters(force).dry_run() };
+        let dry = |force| -> PatchParams { self.parameters(force).dry_run() };
         match self.send(api, &body, &dry(force)).await {
             Err(error) if is_conflict_only_with(&error, &live.former) => {
                 self.send(api, &body, &dry(true)).await
@@ -119,7 +117,7 @@ impl Applied<'_> {
             return Ok(Live::default());
         };
         let managed = stored.metadata.managed_fields.unwrap_or_default();
-        let (own, others) = ownership::own_and_other_fields(&managed, FIELD_MANAGER);
+        let (own, others) = ownership::own_and_other_fields(&managed, self.manager);
         let former = ownership::former_managers(&managed).into_iter();
         Ok(Live {
             object: stored.data,

@@ -11,10 +11,10 @@ use crate::manifest::LAST_APPLIED;
 
 /// A field of the spec with the tool that owns it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Field {
+pub(crate) struct Field {
     /// `spec.services[name=web].replicas`
-    pub(super) path: String,
-    pub(super) manager: String,
+    pub(crate) path: String,
+    pub(crate) manager: String,
 }
 
 /// Moves the fields of `kubectl apply` to the server-side applies of `manager`. `None` if there are
@@ -94,6 +94,14 @@ pub(super) fn remaining_fields(entries: &[ManagedFieldsEntry], manager: &str) ->
         }
     }
     remaining
+}
+
+/// Those of the [`remaining_fields`] that other tools have applied on the server. If such a tool applied
+/// the same manifest, they would be removed.
+pub(crate) fn applied_by_others(entries: &[ManagedFieldsEntry], manager: &str) -> Vec<Field> {
+    let mut applies = entries.to_vec();
+    applies.retain(|entry| !is_update(entry));
+    remaining_fields(&applies, manager)
 }
 
 fn is_update(entry: &ManagedFieldsEntry) -> bool {
@@ -252,6 +260,16 @@ mod tests {
         ];
         let expected = expected.map(|path| (path.to_owned(), "kubectl-create".to_owned()));
         assert_eq!(paths(&managed), expected);
+    }
+
+    #[test]
+    fn only_fields_of_a_server_side_apply_can_be_removed_by_their_tool() {
+        let other = |operation| entry("flux", operation, json!({"f:spec": former_spec()}));
+        let count =
+            |operation, manager| applied_by_others(&[own(), other(operation)], manager).len();
+        assert_eq!(count("Apply", "orlop-cli"), 2);
+        assert_eq!(count("Update", "orlop-cli"), 0);
+        assert_eq!(applied_by_others(&[other("Apply")], "flux"), []);
     }
 
     #[test]

@@ -189,6 +189,7 @@ impl Comparison<'_> {
             release: release.flatten(),
             data: self.data(),
             warnings: self.warnings(!is_changed && !writes.is_empty()),
+            foreign_fields: BTreeMap::new(),
             writes,
         })
     }

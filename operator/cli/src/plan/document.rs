@@ -2,7 +2,10 @@
 //!
 //! It has no value of a spec, a Secret or a ConfigMap: only names, paths, revisions and numbers.
 
-use std::{collections::BTreeSet, path::PathBuf};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+};
 
 use orlop_crds::{
     Duration,
@@ -28,6 +31,8 @@ pub(super) struct Document {
     schema_version: u32,
     pub(super) has_changes: bool,
     pub(super) destroys_data: bool,
+    /// Whether the manifests omit fields that another tool has applied.
+    pub(super) keeps_foreign_fields: bool,
     pub(super) components: Vec<Component>,
     pub(super) unknown: Vec<&'static str>,
     input: Input,
@@ -44,6 +49,8 @@ pub(super) struct Input {
     pub(super) fingerprint: String,
     pub(super) namespace: Option<String>,
     pub(super) force_conflicts: bool,
+    #[serde(default)]
+    pub(super) field_manager: Option<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -61,6 +68,8 @@ pub(super) struct Component {
     pub(super) data: Data,
     pub(super) writes: Vec<ObjectWrites>,
     pub(super) warnings: Vec<String>,
+    /// Paths that the manifest omits and that stay, by the tool that has applied them.
+    pub(super) foreign_fields: BTreeMap<String, Vec<String>>,
 }
 
 /// The strongest effect on a component. The summary lists them in this order.
@@ -144,6 +153,7 @@ impl Document {
             schema_version: SCHEMA_VERSION,
             has_changes: components.iter().any(|it| it.change != Change::Unchanged),
             destroys_data: components.iter().any(|it| !it.data.destroyed.is_empty()),
+            keeps_foreign_fields: components.iter().any(|it| !it.foreign_fields.is_empty()),
             components,
             unknown: UNKNOWN.into_iter().chain(settings).collect(),
             input,
@@ -167,6 +177,7 @@ impl Component {
             data,
             writes: _,
             warnings: _,
+            foreign_fields: _,
         } = self;
         json!([
             namespace,

@@ -32,6 +32,15 @@ pub(super) fn markdown(document: &Document) -> String {
 }
 
 fn summary(document: &Document) -> String {
+    let changes = changes(document);
+    if document.keeps_foreign_fields {
+        changes + " If another tool applies the manifests, it removes more, possibly data."
+    } else {
+        changes
+    }
+}
+
+fn changes(document: &Document) -> String {
     if !document.has_changes {
         return "No changes.".to_owned();
     }
@@ -96,6 +105,11 @@ fn facts(component: &Component) -> Vec<Fact> {
         }));
     }
     facts.extend(component.warnings.iter().map(|it| ("warning", it.clone())));
+    for (manager, fields) in &component.foreign_fields {
+        facts.extend(paths("stays", fields.iter()));
+        let hint = format!("`--field-manager {manager}` plans the apply that removes these fields");
+        facts.push(("warning", hint));
+    }
     facts
 }
 

@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use axum::{Router, extract::State};
 use http::{HeaderMap, Method, StatusCode, Uri, header::AUTHORIZATION};
 use orlop_suites::{
-    Cluster, TestNamespace, WAIT_MAX, built, document, fixture, in_namespace, with,
+    Cluster, DEVELOPER, TestNamespace, WAIT_MAX, built, document, fixture, in_namespace, with,
 };
 use serde_json::{Value, json};
 use tokio::{net::TcpListener, process::Command};
@@ -45,8 +45,11 @@ async fn the_action_keeps_one_comment_current_and_fails_on_data_loss() -> Result
         ensure!(claims.len() == 1, "the claims are {claims:?}");
         // The database belongs to a tool that uses server-side apply, so the plan keeps it.
         let failure = job.failure(namespace, &without, &[]).await?;
-        ensure!(failure.contains("::error::The manifests omit"), "{failure}");
-        job.has_comment("another tool has applied")?;
+        ensure!(failure.contains("::error::the manifests omit"), "{failure}");
+        job.has_comment(&format!("`--field-manager {DEVELOPER}`"))?;
+        let as_owner = [("field-manager", DEVELOPER)];
+        let failure = job.failure(namespace, &without, &as_owner).await?;
+        ensure!(failure.contains("::error::the plan destroys"), "{failure}");
         let outputs = job.plan(namespace, &with_data, &[]).await?;
         ensure!(outputs.contains("has-changes=false"), "{outputs}");
 
