@@ -172,6 +172,12 @@ pub struct Edge {
     /// Ingress that forwards requests for all hosts of the routes to the edge. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ingress: Option<EdgeIngress>,
+    /// Percentage of the requests without a `traceparent` header that are traced. If it is set, the
+    /// edge writes spans and gives every request this header. Default: none, and the edge only
+    /// passes the header on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0, max = 100))]
+    pub trace_percent: Option<i32>,
 }
 
 impl Edge {

@@ -2167,6 +2167,15 @@ spec:
                     maxItems: 16
                     type: array
                     x-kubernetes-list-type: atomic
+                  tracePercent:
+                    description: |-
+                      Percentage of the requests without a `traceparent` header that are traced. If it is set, the
+                      edge writes spans and gives every request this header. Default: none, and the edge only
+                      passes the header on.
+                    format: int32
+                    maximum: 100.0
+                    minimum: 0.0
+                    type: integer
                   trustedProxies:
                     description: |-
                       Addresses of proxies in front of the edge, for example `10.0.0.0/8`. Services get the

@@ -62,6 +62,8 @@ spec:
         - name: ORLOP_{{ upper $name }}_IMAGE
           value: {{ get $.Values.images $name }}
         {{- end }}
+        - name: ORLOP_COMPONENT
+          value: orlop-operator
         - name: POD_NAME
           valueFrom:
             fieldRef:

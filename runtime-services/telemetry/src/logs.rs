@@ -1,11 +1,15 @@
 //! Log on standard error: one line per event, a constant message with fields.
 
-use std::io;
+mod json;
+
+use std::{env, io};
 
 use thiserror::Error;
 use tracing_subscriber::{
     EnvFilter, Layer as _, Registry, layer::SubscriberExt as _, util::SubscriberInitExt as _,
 };
+
+use self::json::JsonLine;
 
 /// Format of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -41,9 +45,7 @@ pub fn init(format: Format, filter: &str) -> Result<(), LogsError> {
     let lines = match format {
         Format::Json => lines
             .json()
-            .flatten_event(true)
-            .with_span_list(false)
-            .with_current_span(true)
+            .event_format(JsonLine::new(|name| env::var(name).ok()))
             .boxed(),
         Format::Text => lines.boxed(),
     };

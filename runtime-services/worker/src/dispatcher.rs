@@ -3,6 +3,7 @@
 
 use std::{panic, sync::Arc, time::Duration};
 
+use orlop_telemetry::trace::{Details, Kind};
 use tokio::{sync::Semaphore, time::Instant};
 use tracing::Instrument as _;
 
@@ -66,7 +67,17 @@ impl Dispatcher {
     /// Sends one request and records its result.
     async fn send(&self, message: &Message) -> Outcome {
         let began = Instant::now();
+        let span = message.trace().map(|parent| parent.child(Kind::Consumer));
         let outcome = self.handler.attempt(message, message.attempt()).await;
+        if let Some(span) = span {
+            let queue = self.settings.queue.as_str();
+            let details = Details {
+                queue: Some(queue),
+                error: outcome.error(),
+                ..Details::default()
+            };
+            span.end(format_args!("process {queue}"), details);
+        }
         match &outcome {
             Outcome::Done => {
                 self.stats.attempted(began.elapsed());

@@ -68,7 +68,7 @@ impl JobRunner {
             "job",
             message_id = message.id(),
             attempt = message.attempt(),
-            trace_id = message.trace_id(),
+            trace_id = message.trace().map(|it| tracing::field::display(it.trace)),
         );
         let (end, handler) = self.process(&message).instrument(span).await?;
         Ok(Settled {

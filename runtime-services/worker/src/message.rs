@@ -16,6 +16,7 @@ use orlop_contract::{
     },
     worker::DELIVERY_TIME_MAX,
 };
+use orlop_telemetry::trace::Context;
 use tokio::time::Instant;
 
 use crate::retry::Failure;
@@ -130,10 +131,9 @@ impl Message {
         }
     }
 
-    /// Trace id from the `traceparent` header of the W3C Trace Context.
-    pub(crate) fn trace_id(&self) -> Option<&str> {
-        let text = std::str::from_utf8(self.text_header("traceparent")?).ok()?;
-        text.split('-').nth(1)
+    /// Trace of the publisher, from the header `traceparent`.
+    pub(crate) fn trace(&self) -> Option<Context> {
+        Context::parse(std::str::from_utf8(self.text_header("traceparent")?).ok()?)
     }
 
     /// Properties of the copy that waits for the next attempt after `failed_attempts`.

@@ -34,6 +34,18 @@ pub(crate) enum Outcome {
     Unreachable(String),
 }
 
+impl Outcome {
+    /// Reason why the job is not done.
+    pub(crate) fn error(&self) -> Option<&str> {
+        match self {
+            Self::Done => None,
+            Self::Failed(failure) => Some(&failure.message),
+            Self::Postponed(refusal) | Self::Unavailable(refusal) => Some(&refusal.message),
+            Self::Unreachable(message) => Some(message),
+        }
+    }
+}
+
 /// Failed attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Failure {

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use k8s_openapi::{
     api::{
         core::v1::{
-            Capabilities, Container, DownwardAPIVolumeFile, DownwardAPIVolumeSource, HTTPGetAction,
-            Lifecycle, LifecycleHandler, LocalObjectReference, ObjectFieldSelector,
+            Capabilities, Container, DownwardAPIVolumeFile, DownwardAPIVolumeSource, EnvVar,
+            HTTPGetAction, Lifecycle, LifecycleHandler, LocalObjectReference, ObjectFieldSelector,
             PodSecurityContext, PodSpec, Probe, ResourceRequirements, SeccompProfile,
             SecurityContext, SleepAction, Toleration, TopologySpreadConstraint, Volume,
         },
@@ -17,6 +17,8 @@ use k8s_openapi::{
     },
 };
 use orlop_crds::pod as spec;
+
+use super::labels;
 
 /// Delay between the deletion of a pod and its stop signal. Meanwhile kube-proxy removes the pod
 /// from the Services on all nodes.
@@ -123,6 +125,24 @@ pub(crate) fn annotation_volume(name: &str, annotation: &str, file: &str) -> Vol
         }),
         ..Volume::default()
     }
+}
+
+/// Variables with which a runtime of Orlop names the origin of each line of its log. An object
+/// outside an application is its own application.
+pub(crate) fn log_origin(of_pod: &BTreeMap<String, String>) -> Vec<EnvVar> {
+    let label = |name| of_pod.get(name).cloned();
+    let application = label(labels::PART_OF).or_else(|| label(labels::OWNER_NAME));
+    let origin = [
+        ("ORLOP_APPLICATION", application),
+        ("ORLOP_COMPONENT", label(labels::NAME)),
+        ("ORLOP_REVISION", label(labels::REVISION)),
+    ];
+    let variable = |(name, value): (&str, _)| EnvVar {
+        name: name.to_owned(),
+        value,
+        value_from: None,
+    };
+    origin.map(variable).into()
 }
 
 /// Pod part of the Pod Security profile `restricted`.

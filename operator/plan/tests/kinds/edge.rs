@@ -409,16 +409,21 @@ fn nginx_accepts_the_configuration() {
         {"name": "host", "path": "/", "host": "shop.example.com", "cors": cors},
         {"name": "below", "path": "/", "host": "*.example.com"},
     ]);
-    let edge = json!({
+    let mut edge = json!({
         "trustedProxies": ["10.0.0.0/8", "2001:db8::/32"],
         "tls": [{"secretName": "certificate", "hosts": ["shop.example.com"]}],
         "cors": {"origins": ["*"]},
     });
-    for preview in [
-        json!({}),
-        json!({"header": {"name": "X-Preview", "value": "default"}}),
-        json!({"path": "/next"}),
+    for (preview, traced) in [
+        (json!({}), None),
+        (json!({}), Some(0)),
+        (
+            json!({"header": {"name": "X-Preview", "value": "default"}}),
+            Some(1),
+        ),
+        (json!({"path": "/next"}), Some(100)),
     ] {
+        edge["tracePercent"] = json!(traced);
         let mut platform = platform(&routes, &edge);
         let release = json!({"preview": preview});
         platform.spec.release = serde_json::from_value(release).unwrap();

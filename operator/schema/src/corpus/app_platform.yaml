@@ -27,6 +27,7 @@ spec:
     nodeSelector: {disk: ssd}
     annotations: {disk: any text}
     labels: {disk: fast}
+    tracePercent: 10
     trustedProxies: [10.0.0.0/8, "2001:db8::/32"]
     tls: [{hosts: [shop.example.com, "*.example.com"], secretName: certificate}]
     cors: {origins: ["https://pages.example.com"]}

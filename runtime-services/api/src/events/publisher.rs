@@ -13,6 +13,7 @@ use lapin::{
     types::{AMQPValue, FieldTable, ShortString},
     uri::AMQPUri,
 };
+use orlop_telemetry::trace::{Context, Details, Kind};
 use thiserror::Error;
 use tokio::time::{Instant, timeout, timeout_at};
 use uuid::Uuid;
@@ -253,7 +254,18 @@ impl Publisher {
         self.subjects.insert(message.subject.clone(), subject);
         let channel = self.channel.clone();
         self.confirms.push(Box::pin(async move {
+            let request = message.trace.as_deref().and_then(Context::parse);
+            let span = request.map(|request| request.child(Kind::Producer));
             let confirmation = send(&channel, &message).await;
+            if let Some(span) = span {
+                let is_confirmed = matches!(confirmation, Ok(Confirmation::Ack(_)));
+                let details = Details {
+                    queue: Some(&message.queue),
+                    error: (!is_confirmed).then_some("the broker has not confirmed the message"),
+                    ..Details::default()
+                };
+                span.end(format_args!("send {}", message.queue), details);
+            }
             (message, confirmation)
         }));
     }

@@ -16,6 +16,7 @@ use axum::{
 };
 use bytes::Bytes;
 use orlop_contract::types::{Action, EntityId, Model};
+use orlop_telemetry::trace::{self, Context, Details, Kind, TraceId};
 use tokio::{
     sync::Semaphore,
     time::{Instant, timeout},
@@ -23,13 +24,7 @@ use tokio::{
 use tokio_util::task::TaskTracker;
 use tracing::Instrument as _;
 
-use crate::{
-    config::Config,
-    metrics::Metrics,
-    openapi,
-    request::{etag, trace::Trace},
-    store::Store,
-};
+use crate::{config::Config, metrics::Metrics, openapi, request::etag, store::Store};
 use problem::Problem;
 use route::{Route, Routes};
 
@@ -94,19 +89,27 @@ async fn serve(State(api): State<Arc<Api>>, request: Request) -> Response {
     let method = request.method().clone();
     let route = api.routes.find(request.uri().path());
     let label = api.routes.label(&route);
-    let traceparent = header_text(request.headers(), "traceparent");
-    let trace = Trace::from_header(traceparent);
-    let span = tracing::info_span!("request", trace_id = trace.id(), %method, route = label);
+    let traced = parent_of(request.headers()).child(Kind::Server);
+    let trace_id = traced.context.trace;
+    let span = tracing::info_span!("request", %trace_id, %method, route = label);
 
     let _in_progress = api.metrics.request_started();
-    let outcome = timeout(api.request_timeout, dispatch(&api, route, request, &trace))
+    let outcome = timeout(api.request_timeout, dispatch(&api, route, request));
+    let outcome = trace::scope(Some(traced.context), outcome)
         .instrument(span.clone())
         .await
         .unwrap_or_else(|_| Err(Problem::timeout()));
     let response = outcome.unwrap_or_else(|problem| {
         span.in_scope(|| problem.log());
-        problem.into_response(trace.id())
+        problem.into_response(&trace_id.to_string())
     });
+    let status = response.status();
+    let details = Details {
+        status: Some(status.as_u16()),
+        error: status.is_server_error().then(|| status.as_str()),
+        ..Details::default()
+    };
+    traced.end(format_args!("{method} {label}"), details);
     let elapsed = started.elapsed();
     span.in_scope(|| tracing::debug!(status = response.status().as_u16(), ?elapsed, "responded"));
     api.metrics
@@ -114,12 +117,16 @@ async fn serve(State(api): State<Arc<Api>>, request: Request) -> Response {
     response
 }
 
-async fn dispatch(
-    api: &Arc<Api>,
-    route: Route,
-    request: Request,
-    trace: &Trace,
-) -> Result<Response, Problem> {
+/// Without a valid `traceparent`, the trace has the id that the edge has written to its log.
+fn parent_of(headers: &HeaderMap) -> Context {
+    let received = header_text(headers, "traceparent").and_then(Context::parse);
+    received.unwrap_or_else(|| {
+        let of_edge = header_text(headers, "x-request-id").and_then(TraceId::of_request_id);
+        Context::unsampled(of_edge.unwrap_or_else(TraceId::random))
+    })
+}
+
+async fn dispatch(api: &Arc<Api>, route: Route, request: Request) -> Result<Response, Problem> {
     let _slot = api
         .slots
         .try_acquire()
@@ -137,7 +144,7 @@ async fn dispatch(
             }
             Method::POST => {
                 api.authorize(entity, Action::Create)?;
-                api.create(entity, &head.headers, body, trace).await
+                api.create(entity, &head.headers, body).await
             }
             _ => Err(Problem::method("GET, HEAD, POST")),
         },
@@ -148,11 +155,11 @@ async fn dispatch(
             }
             Method::PATCH => {
                 api.authorize(entity, Action::Update)?;
-                api.update(entity, id, &head.headers, body, trace).await
+                api.update(entity, id, &head.headers, body).await
             }
             Method::DELETE => {
                 api.authorize(entity, Action::Delete)?;
-                api.delete(entity, id, &head.headers, trace).await
+                api.delete(entity, id, &head.headers).await
             }
             _ => Err(Problem::method("GET, HEAD, PATCH, DELETE")),
         },

@@ -10,12 +10,13 @@ use axum::{
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use orlop_contract::types::EntityId;
+use orlop_telemetry::trace::{self, Context};
 use tracing::Instrument as _;
 use uuid::Uuid;
 
 use super::{Api, header_text, header_value, media_type, problem::Problem, response};
 use crate::{
-    request::{Rejection, body, etag, etag::Precondition, idempotency, trace::Trace},
+    request::{Rejection, body, etag, etag::Precondition, idempotency},
     store::{StoreError, idempotency::IdempotentRequest},
 };
 
@@ -28,7 +29,6 @@ impl Api {
         entity: EntityId,
         headers: &HeaderMap,
         body: Body,
-        trace: &Trace,
     ) -> Result<Response, Problem> {
         check_media_type(headers, &[JSON], JSON)?;
         let key = idempotency_key(headers)?;
@@ -41,13 +41,9 @@ impl Api {
             key,
             fingerprint: etag::fingerprint(&bytes),
         });
-        let (store, trace) = (Arc::clone(&self.store), trace.clone());
+        let store = Arc::clone(&self.store);
         let created = self
-            .complete(async move {
-                store
-                    .create(&object, &collection, request.as_ref(), &trace)
-                    .await
-            })
+            .complete(async move { store.create(&object, &collection, request.as_ref()).await })
             .await?;
         let mut response = response::written(StatusCode::CREATED, &created.tag, created.json)?;
         let location = header_value(&created.location)?;
@@ -61,19 +57,14 @@ impl Api {
         id: Uuid,
         headers: &HeaderMap,
         body: Body,
-        trace: &Trace,
     ) -> Result<Response, Problem> {
         check_media_type(headers, &[PATCH, JSON], PATCH)?;
         let precondition = precondition(headers)?;
         let bytes = self.read_body(body).await?;
         let changes = body::patch(&self.model, entity, &parse(&bytes)?)?;
-        let (store, trace) = (Arc::clone(&self.store), trace.clone());
+        let store = Arc::clone(&self.store);
         let row = self
-            .complete(async move {
-                store
-                    .update(entity, id, &changes, &precondition, &trace)
-                    .await
-            })
+            .complete(async move { store.update(entity, id, &changes, &precondition).await })
             .await?;
         let tag = self.store.tag(entity, row.version);
         response::written(StatusCode::OK, &tag, row.json)
@@ -84,11 +75,10 @@ impl Api {
         entity: EntityId,
         id: Uuid,
         headers: &HeaderMap,
-        trace: &Trace,
     ) -> Result<Response, Problem> {
         let precondition = precondition(headers)?;
-        let (store, trace) = (Arc::clone(&self.store), trace.clone());
-        self.complete(async move { store.delete(entity, id, &precondition, &trace).await })
+        let store = Arc::clone(&self.store);
+        self.complete(async move { store.delete(entity, id, &precondition).await })
             .await?;
         Ok(StatusCode::NO_CONTENT.into_response())
     }
@@ -98,7 +88,8 @@ impl Api {
         &self,
         write: impl Future<Output = Result<T, StoreError>> + Send + 'static,
     ) -> Result<T, Problem> {
-        let task = self.writes.spawn(write.in_current_span());
+        let write = trace::scope(Context::current(), write.in_current_span());
+        let task = self.writes.spawn(write);
         Ok(task.await.map_err(Problem::internal)??)
     }
 

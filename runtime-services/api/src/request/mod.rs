@@ -6,7 +6,6 @@ pub(crate) mod etag;
 pub(crate) mod idempotency;
 pub(crate) mod include;
 pub(crate) mod list;
-pub(crate) mod trace;
 
 /// Problem with one part of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]

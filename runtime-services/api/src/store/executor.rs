@@ -1,9 +1,11 @@
 //! Runs statements on a connection or in a transaction.
 
 use deadpool_postgres::{ClientWrapper, StatementCache, Transaction};
+use orlop_telemetry::trace::{Context, Details, Kind};
 use tokio::time::Instant;
 use tokio_postgres::{
     Error, Row,
+    error::SqlState,
     types::{ToSql, Type},
 };
 
@@ -26,11 +28,24 @@ impl Executor<'_> {
     /// Runs one statement in the span of the request.
     pub(super) async fn rows(self, sql: &Sql) -> Result<Vec<Row>, Error> {
         let started = Instant::now();
+        let span = Context::current().map(|request| request.child(Kind::Client));
         let result = if sql.is_prepared {
             self.prepared(sql).await
         } else {
             self.unprepared(sql).await
         };
+        if let Some(span) = span {
+            // The message of an error can quote values of clients.
+            let code = |error: &Error| error.code().map_or("connection", SqlState::code).to_owned();
+            let error = result.as_ref().err().map(code);
+            let details = Details {
+                sql: Some(&sql.text),
+                error: error.as_deref(),
+                ..Details::default()
+            };
+            let verb = sql.text.split_whitespace().next();
+            span.end(verb.unwrap_or_default(), details);
+        }
         let elapsed = started.elapsed();
         if elapsed > SLOW {
             tracing::warn!(?elapsed, sql = sql.text, "slow statement");

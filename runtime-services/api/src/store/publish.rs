@@ -2,13 +2,11 @@
 
 use deadpool_postgres::Transaction;
 use orlop_contract::types::{Entity, EventOn, ModelEvent};
+use orlop_telemetry::trace::Context;
 use serde_json::{Map, Value};
 
 use super::{StoreError, write::Written};
-use crate::{
-    events::{self, NewEvent},
-    request::trace::Trace,
-};
+use crate::events::{self, NewEvent};
 
 /// Writes each declared event of this kind of change for each changed row.
 pub(super) async fn publish(
@@ -16,7 +14,6 @@ pub(super) async fn publish(
     entity: &Entity,
     on: EventOn,
     rows: &[Written],
-    trace: &Trace,
 ) -> Result<(), StoreError> {
     for event in entity.events.iter().filter(|event| event.on == on) {
         for row in rows {
@@ -24,7 +21,7 @@ pub(super) async fn publish(
                 queue: event.queue.clone(),
                 subject: format!("{}:{}", entity.table, row.id),
                 body: body(entity, event, row)?,
-                traceparent: Some(trace.to_string()),
+                traceparent: Context::current().map(|it| it.to_string()),
             };
             events::insert(transaction, &event).await?;
         }

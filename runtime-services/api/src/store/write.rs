@@ -23,7 +23,6 @@ use crate::{
         body::{Change, NewObject},
         etag::Precondition,
         include::{self, Include},
-        trace::Trace,
     },
     sql::{Sql, select, write},
 };
@@ -44,9 +43,8 @@ impl Store {
         object: &NewObject,
         collection: &str,
         request: Option<&IdempotentRequest>,
-        trace: &Trace,
     ) -> Result<Created, StoreError> {
-        self.repeat(|| self.try_create(object, collection, request, trace))
+        self.repeat(|| self.try_create(object, collection, request))
             .await
     }
 
@@ -55,7 +53,6 @@ impl Store {
         object: &NewObject,
         collection: &str,
         request: Option<&IdempotentRequest>,
-        trace: &Trace,
     ) -> Result<Created, StoreError> {
         let mut client = self.pool.get().await?;
         let transaction = begin(&mut client).await?;
@@ -64,7 +61,7 @@ impl Store {
         {
             return Ok(response);
         }
-        let row = self.insert(&transaction, object, trace).await?;
+        let row = self.insert(&transaction, object).await?;
         let response = Created {
             location: format!("{collection}/{}", object.id),
             tag: self.tag(object.entity, row.version),
@@ -86,9 +83,8 @@ impl Store {
         id: Uuid,
         changes: &[Change],
         precondition: &Precondition,
-        trace: &Trace,
     ) -> Result<Row, StoreError> {
-        self.repeat(|| self.try_update(entity, id, changes, precondition, trace))
+        self.repeat(|| self.try_update(entity, id, changes, precondition))
             .await
     }
 
@@ -98,7 +94,6 @@ impl Store {
         id: Uuid,
         changes: &[Change],
         precondition: &Precondition,
-        trace: &Trace,
     ) -> Result<Row, StoreError> {
         let mut client = self.pool.get().await?;
         let transaction = begin(&mut client).await?;
@@ -111,7 +106,7 @@ impl Store {
                 return Err(self.reason_for_no_update(&transaction, entity, id).await?);
             };
             let declared = self.model.entity(entity);
-            publish(&transaction, declared, EventOn::Updated, &written, trace).await?;
+            publish(&transaction, declared, EventOn::Updated, &written).await?;
             Ok(row.clone())
         }
         .await;
@@ -131,9 +126,8 @@ impl Store {
         entity: EntityId,
         id: Uuid,
         precondition: &Precondition,
-        trace: &Trace,
     ) -> Result<(), StoreError> {
-        self.repeat(|| self.try_delete(entity, id, precondition, trace))
+        self.repeat(|| self.try_delete(entity, id, precondition))
             .await
     }
 
@@ -142,7 +136,6 @@ impl Store {
         entity: EntityId,
         id: Uuid,
         precondition: &Precondition,
-        trace: &Trace,
     ) -> Result<(), StoreError> {
         let mut client = self.pool.get().await?;
         let transaction = begin(&mut client).await?;
@@ -155,7 +148,7 @@ impl Store {
         let rows = self.lock_parts(&transaction, entity, id).await?;
         let keys = self.keys(&rows);
         let invalidation = self.cache.invalidate(&transaction, keys).await?;
-        if let Err(error) = self.delete_rows(&transaction, &rows, trace).await {
+        if let Err(error) = self.delete_rows(&transaction, &rows).await {
             return Err(roll_back(transaction, invalidation, error).await);
         }
         transaction.commit().await?;
@@ -174,7 +167,6 @@ impl Store {
         &self,
         transaction: &Transaction<'_>,
         object: &NewObject,
-        trace: &Trace,
     ) -> Result<Row, StoreError> {
         let mut created = None;
         // Parents before their parts, and all rows of one type in one statement.
@@ -188,7 +180,7 @@ impl Store {
                 let sql = write::insert(&self.model, entity, &objects);
                 let written = self.write(transaction, &sql).await?;
                 let declared = self.model.entity(entity);
-                publish(transaction, declared, EventOn::Created, &written, trace).await?;
+                publish(transaction, declared, EventOn::Created, &written).await?;
                 created = created.or_else(|| written.into_iter().next());
             }
             level = level
@@ -285,7 +277,6 @@ impl Store {
         &self,
         transaction: &Transaction<'_>,
         rows: &[(EntityId, Vec<Uuid>)],
-        trace: &Trace,
     ) -> Result<(), StoreError> {
         // Parts before their parents.
         for (entity, ids) in rows.iter().rev() {
@@ -294,7 +285,7 @@ impl Store {
             let rows = result.map_err(|error| StoreError::of_deletion(error, &self.constraints))?;
             let deleted: Vec<_> = rows.iter().map(written).collect::<Result<_, _>>()?;
             let declared = self.model.entity(*entity);
-            publish(transaction, declared, EventOn::Deleted, &deleted, trace).await?;
+            publish(transaction, declared, EventOn::Deleted, &deleted).await?;
         }
         Ok(())
     }

@@ -245,6 +245,9 @@ async fn events_and_problems_contain_the_trace_of_the_request() {
         .await
         .expect(422);
     assert_eq!(rejected.json()["traceId"], id);
+    let of_edge = [("x-request-id", id)];
+    let rejected = api.post_with("/api/shipments", &of_edge, &json!({})).await;
+    assert_eq!(rejected.expect(422).json()["traceId"], id);
 }
 
 /// Proxies make the tag of a response weak when they compress or change it.

@@ -44,7 +44,10 @@ pub(super) fn template(service: &ValidatedService) -> PodTemplateSpec {
         ..container(service, main)
     };
     let mut program = program(service, service.spec.container.extensions.clone());
-    program.bindings.volumes.extend(config);
+    if let Some(config) = config {
+        program.bindings.volumes.push(config);
+        program.bindings.env.extend(pods::log_origin(&labels));
+    }
     PodTemplateSpec {
         metadata: Some(ObjectMeta {
             labels: Some(labels),

@@ -130,7 +130,7 @@ pub(super) fn pod_template(
         extensions: pool.extensions.clone(),
         copies: &declared.configuration.copies,
         bindings: Bindings {
-            env: vec![broker_url(pool)],
+            env: [vec![broker_url(pool)], pods::log_origin(&labels)].concat(),
             volumes: vec![pods::annotation_volume(
                 CONFIG_VOLUME,
                 labels::WORKER_CONFIG,

@@ -66,19 +66,20 @@ pub(super) fn directives(edge: &Edge) -> String {
     text
 }
 
-/// Directives of each server for requests without an upgrade and without a header in [`FORWARDED`].
-/// They set the results of the maps, which nginx then does not evaluate. This saves a fifth of its
-/// instructions for such a request.
+/// Directives of each server for requests without an upgrade, a `traceparent` and a header in
+/// [`FORWARDED`]. They set the results of the maps, which nginx then does not evaluate. This saves a
+/// fifth of its instructions for such a request.
 pub(super) fn for_direct_requests() -> String {
     let forwarded =
         FORWARDED.map(|(header, otherwise)| (format!("${}", variable(header)), otherwise));
-    let connection = [
+    let others = [
         ("$orlop_upgrade", LEFT_OUT),
         ("$orlop_connection", "$orlop_reuse"),
+        ("$orlop_trace_id", "$request_id"),
     ];
-    let connection = connection.map(|(name, value)| (name.to_owned(), value));
+    let others = others.map(|(name, value)| (name.to_owned(), value));
     let mut text = "if ($orlop_is_direct) {\n".to_owned();
-    for (name, value) in connection.into_iter().chain(forwarded) {
+    for (name, value) in others.into_iter().chain(forwarded) {
         line(&mut text, &format!("set {name} {value};"));
     }
     text + "}\n"
@@ -88,7 +89,7 @@ pub(super) fn for_direct_requests() -> String {
 fn is_direct() -> String {
     let forwarded = FORWARDED.map(|(header, _)| received(header)).concat();
     format!(
-        "    map $http_upgrade{forwarded} $orlop_is_direct {{
+        "    map $http_upgrade$http_traceparent{forwarded} $orlop_is_direct {{
         default 0;
         ''      1;
     }}

@@ -11,6 +11,7 @@
 
 mod cors;
 mod headers;
+mod log;
 mod routes;
 mod servers;
 mod upstreams;
@@ -44,6 +45,7 @@ fn config(platform: &ValidatedPlatform, edge: &Edge) -> String {
     let routed = platform.routed();
     let policies = CorsPolicies::new(&routed, edge);
     let mut text = HEAD.to_owned();
+    text += &log::directives(&platform.name, edge);
     text += &headers::directives(edge);
     text += &policies.maps();
     text += "\n";
@@ -85,9 +87,6 @@ fn health() -> String {
     )
 }
 
-/// Writes of the access log have at most 4 KiB, because larger ones of two worker processes can
-/// overlap in a pipe.
-///
 /// `$orlop_error` depends on the status first, so that other responses need no regular expression.
 ///
 /// `$orlop_route` is not initialized for a request that matches no route or is invalid.
@@ -132,14 +131,7 @@ http {
         502     $orlop_cause;
         504     $orlop_cause;
     }
-    log_format json escape=json '{"time":"$time_iso8601","request_id":"$orlop_x_request_id",'
-        '"remote":"$remote_addr","method":"$request_method","host":"$host","uri":"$request_uri",'
-        '"status":$status,"bytes":$body_bytes_sent,"seconds":$request_time,'
-        '"route":"$orlop_route","upstream":"$upstream_addr",'
-        '"upstream_status":"$upstream_status","upstream_seconds":"$upstream_response_time",'
-        '"error":"$orlop_error"}';
     log_format edge_errors '$orlop_error $orlop_route';
-    access_log /dev/stdout json buffer=4k flush=1s;
     access_log syslog:server=unix:/tmp/errors.sock,nohostname,tag=edge edge_errors if=$orlop_error;
 
     http2 on;
