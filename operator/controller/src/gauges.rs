@@ -17,6 +17,7 @@ use prometheus_client::{
 };
 
 use self::status::StatusGauges;
+pub(crate) use self::status::{Labels, labels_of};
 use crate::{
     informers::{Informers, Queues},
     key::ObjectKey,
@@ -164,7 +165,7 @@ impl Counts {
     }
 }
 
-fn family<L: EncodeLabelSet, V: EncodeGaugeValue + Debug>(
+pub(crate) fn family<L: EncodeLabelSet, V: EncodeGaugeValue + Debug>(
     encoder: &mut DescriptorEncoder<'_>,
     name: &str,
     help: &str,

@@ -33,6 +33,7 @@ mod rabbitmq;
 mod rate_limit;
 mod release_metrics;
 mod report;
+mod statistics;
 mod valkey;
 mod workers;
 

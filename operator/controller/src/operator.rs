@@ -17,6 +17,7 @@ use crate::{
     kinds::Primary,
     lease::Election,
     metrics::Metrics,
+    statistics::Statistics,
 };
 
 /// The operator, ready to run.
@@ -27,6 +28,7 @@ pub struct Operator {
     /// `None` without leader election.
     election: Option<Election>,
     context: Context,
+    statistics: Statistics,
     concurrency: usize,
 }
 
@@ -59,7 +61,9 @@ impl Operator {
         };
         let context = Context::new(client.clone(), settings, metrics, identity.clone());
         let health = Health::default();
-        let server = Server::bind(http_address, health.clone(), registry(&context)).await?;
+        let statistics = Statistics::default();
+        let registry = registry(&context, &statistics);
+        let server = Server::bind(http_address, health.clone(), registry).await?;
         let election = (!no_leader_election)
             .then(|| Election::new(client, &namespace, lease_name, identity, &context.metrics));
         Ok(Self {
@@ -68,6 +72,7 @@ impl Operator {
             watches: Watches::start(&context, &watch_namespace),
             election,
             context,
+            statistics,
             concurrency: usize::from(concurrency),
         })
     }
@@ -91,6 +96,7 @@ impl Operator {
             mut watches,
             election,
             context,
+            statistics,
             concurrency,
         } = self;
         let synced = watches.synced();
@@ -102,7 +108,13 @@ impl Operator {
             tracing::info!("all kinds are listed");
             health.set_ready();
             let controllers = run_controllers(&context, concurrency, &health, &stop);
-            lead(election, &stop, Box::pin(controllers)).await
+            let duties = async {
+                tokio::select! {
+                    () = controllers => (),
+                    () = statistics.run(&context) => (),
+                }
+            };
+            lead(election, &stop, Box::pin(duties)).await
         };
         // The server answers until everything else has ended.
         let serve = server.run(CancellationToken::new());
@@ -164,7 +176,7 @@ async fn run_controller<K: Primary>(
     controller.run(concurrency, stop.clone(), heartbeat).await;
 }
 
-fn registry(context: &Context) -> Registry {
+fn registry(context: &Context, statistics: &Statistics) -> Registry {
     let mut registry = Registry::default();
     build::register(&mut registry, "orlop-operator", env!("CARGO_PKG_VERSION"));
     process::register(&mut registry);
@@ -174,5 +186,6 @@ fn registry(context: &Context) -> Registry {
         queues: Arc::clone(&context.queues),
     };
     registry.register_collector(Box::new(gauges));
+    registry.register_collector(Box::new(statistics.clone()));
     registry
 }

@@ -78,6 +78,11 @@ impl Pollers {
         }
     }
 
+    /// The nodes and the credentials that the last pass of a cache has named.
+    pub(crate) fn valkey_source(&self, reader: &Reader) -> Option<ValkeySource> {
+        self.valkey.0.state().sources.get(reader).cloned()
+    }
+
     /// Removes a reader that is deleted.
     pub(crate) fn forget(&self, reader: &Reader) {
         self.snapshots(reader, Sources::default());

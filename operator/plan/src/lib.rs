@@ -29,7 +29,7 @@ pub use self::{
         ValkeySource, ValkeyTask, WorkersSource, Write, Writes, adds_owner_reference,
         admitted_changes, diff::fingerprint,
     },
-    kinds::{broker, cache, worker},
+    kinds::{broker, cache, database::DatabaseLogin, worker},
     kube::{Kind, Object, ObjectName, Owner, labels, owners},
     release::{
         check::{self, CheckRequest, ChecksSource},

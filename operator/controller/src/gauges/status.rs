@@ -12,7 +12,7 @@ use prometheus_client::encoding::DescriptorEncoder;
 use super::family;
 use crate::{informers::Informers, key::ObjectKey, kinds::Primary};
 
-type Labels = Vec<(&'static str, String)>;
+pub(crate) type Labels = Vec<(&'static str, String)>;
 type Samples = Vec<(Labels, i64)>;
 
 #[derive(Default)]
@@ -155,7 +155,10 @@ impl StatusGauges {
 
 /// `application` and `component` are the same as in the metrics of the object's pods. An object
 /// outside an application is its own application.
-fn labels_of<K: Primary, const N: usize>(object: &K, own: [(&'static str, String); N]) -> Labels {
+pub(crate) fn labels_of<K: Primary, const N: usize>(
+    object: &K,
+    own: [(&'static str, String); N],
+) -> Labels {
     let ObjectKey { namespace, name } = ObjectKey::of(object.meta());
     let label = |key: &str| {
         let value = object.meta().labels.as_ref().and_then(|all| all.get(key));

@@ -11,7 +11,7 @@ use redis::{
 /// Time to connect and to authenticate.
 const CONNECT_DEADLINE: Duration = Duration::from_secs(1);
 
-pub(super) async fn connect(
+pub(crate) async fn connect(
     source: &ValkeySource,
     address: IpAddr,
 ) -> Result<MultiplexedConnection, RedisError> {

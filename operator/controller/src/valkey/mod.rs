@@ -16,7 +16,8 @@ use redis::{RedisError, pipe};
 use thiserror::Error;
 use tokio::time::timeout;
 
-use self::connection::{connect, is_loading, is_refusal, message};
+pub(crate) use self::connection::connect;
+use self::connection::{is_loading, is_refusal, message};
 
 /// Deadline of the calls to one node. It is longer than a loaded node needs, and shorter than the
 /// timeout of the pollers. All nodes are read concurrently.

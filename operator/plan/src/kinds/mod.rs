@@ -4,7 +4,7 @@
 
 pub mod broker;
 pub mod cache;
-mod database;
+pub(crate) mod database;
 mod platform;
 mod service;
 mod tier;

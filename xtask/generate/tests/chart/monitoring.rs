@@ -14,7 +14,7 @@ const ENABLED: [&str; 4] = [
 ];
 
 /// Files that register or read metrics, and the prefixes that they add to the names.
-const SOURCES: [(&str, &[&str]); 11] = [
+const SOURCES: [(&str, &[&str]); 13] = [
     (
         "operator/controller/src/metrics.rs",
         &["", "controller_runtime_", "workqueue_"],
@@ -24,6 +24,14 @@ const SOURCES: [(&str, &[&str]); 11] = [
     (
         "operator/controller/src/rabbitmq/metrics.rs",
         &["rabbitmq_detailed_"],
+    ),
+    (
+        "operator/controller/src/statistics/postgres.rs",
+        &["orlop_postgres_"],
+    ),
+    (
+        "operator/controller/src/statistics/valkey.rs",
+        &["orlop_valkey_"],
     ),
     ("runtime-services/api/src/metrics.rs", &[""]),
     ("runtime-services/api/src/cache/metrics.rs", &[""]),

@@ -53,7 +53,7 @@ const INITDB_ARGS: &str = "--data-checksums --encoding=UTF8 --locale=C --locale-
 const GRACE_SECS: i64 = 120;
 
 const SUPERUSER_PASSWORD: &str = "superuser-password";
-const USER_PASSWORD: &str = "password";
+pub(super) const USER_PASSWORD: &str = "password";
 const CREDENTIALS: [Credential; 2] = [
     Credential {
         key: SUPERUSER_PASSWORD,

@@ -1,6 +1,7 @@
 //! DatabaseTier: PostgreSQL with one primary on a volume, or the binding of an external database.
 
 mod build;
+mod login;
 mod settings;
 mod status;
 mod validate;
@@ -8,6 +9,7 @@ mod validate;
 use jiff::Timestamp;
 use orlop_crds::{DatabaseTier, DatabaseTierStatus};
 
+pub use self::login::DatabaseLogin;
 use self::{
     build::{AUTH, BINDING, DesiredObjects, STATEMENTS},
     status::View,

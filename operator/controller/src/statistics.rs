@@ -1,0 +1,201 @@
+//! Metrics of PostgreSQL and Valkey. Neither has an endpoint for Prometheus, and an exporter in their
+//! pods would restart them.
+//!
+//! The leader reads them in the background, and only while its metrics are scraped. No decision
+//! depends on them.
+
+mod postgres;
+mod valkey;
+
+use std::{
+    fmt,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use futures::{StreamExt as _, stream};
+use prometheus_client::{
+    collector::Collector,
+    encoding::{DescriptorEncoder, NoLabelSet},
+    metrics::MetricType,
+};
+use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
+
+use crate::{controller::Context, gauges::Labels};
+
+/// Shorter than the usual intervals of Prometheus.
+const INTERVAL: Duration = Duration::from_secs(10);
+/// Time after a scrape for which the servers are read. Prometheus forgets a series after it.
+const WANTED_FOR: Duration = Duration::from_mins(5);
+/// For one server. A server that hangs delays the others by this time.
+const TIMEOUT: Duration = Duration::from_secs(3);
+/// Servers that are read at the same time.
+const AT_ONCE: usize = 16;
+
+/// One metric of a type of server.
+struct Metric {
+    /// Without `_total`.
+    name: &'static str,
+    help: &'static str,
+    is_counter: bool,
+    /// Field of `INFO`, or expression of SQL.
+    source: &'static str,
+}
+
+/// The result of reading one server.
+#[derive(Debug)]
+struct Reading {
+    labels: Labels,
+    /// One value for each metric. `None` if the server has not answered.
+    values: Option<Vec<f64>>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Statistics(Arc<Mutex<State>>);
+
+#[derive(Debug, Default)]
+struct State {
+    scraped: Option<Instant>,
+    databases: Vec<Reading>,
+    caches: Vec<Reading>,
+}
+
+impl Statistics {
+    /// Reads the servers until the future is dropped.
+    pub(crate) async fn run(&self, context: &Context) {
+        let passwords = postgres::Passwords::default();
+        let mut ticks = interval(INTERVAL);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            ticks.tick().await;
+            let scraped = self.state().scraped;
+            let (databases, caches) = if scraped.is_some_and(|it| it.elapsed() < WANTED_FOR) {
+                tokio::join!(postgres::read(context, &passwords), valkey::read(context))
+            } else {
+                Default::default()
+            };
+            let mut state = self.state();
+            (state.databases, state.caches) = (databases, caches);
+        }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        // A panic cannot leave a partial change, so a poisoned lock is safe.
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Runs the reads of servers with a time limit for each.
+async fn read_all<F: Future<Output = anyhow::Result<Vec<f64>>>>(
+    reads: Vec<(Labels, F)>,
+) -> Vec<Reading> {
+    let mut readings = Vec::new();
+    for (labels, read) in reads {
+        readings.push(async move {
+            let values = timeout(TIMEOUT, read).await;
+            let values = values.unwrap_or_else(|elapsed| Err(elapsed.into()));
+            if let Err(error) = &values {
+                let error = format!("{error:#}");
+                tracing::debug!(error, ?labels, "failed to read statistics");
+            }
+            let values = values.ok();
+            Reading { labels, values }
+        });
+    }
+    let readings = stream::iter(readings).buffer_unordered(AT_ONCE);
+    readings.collect().await
+}
+
+impl Collector for Statistics {
+    fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> fmt::Result {
+        let mut state = self.state();
+        state.scraped = Some(Instant::now());
+        let (databases, caches) = (&state.databases, &state.caches);
+        encode(&mut encoder, "postgres", &postgres::METRICS, databases)?;
+        encode(&mut encoder, "valkey", &valkey::METRICS, caches)
+    }
+}
+
+/// A server that has not answered only has the metric `up`.
+fn encode(
+    encoder: &mut DescriptorEncoder<'_>,
+    server: &str,
+    metrics: &[Metric],
+    readings: &[Reading],
+) -> fmt::Result {
+    let answers = readings.iter();
+    let answers = answers.map(|it| (it.labels.clone(), i64::from(it.values.is_some())));
+    let name = format!("orlop_{server}_up");
+    crate::gauges::family(encoder, &name, "1 if the server has answered", answers)?;
+    for (index, metric) in metrics.iter().enumerate() {
+        let name = format!("orlop_{server}_{}", metric.name);
+        let kind = if metric.is_counter {
+            MetricType::Counter
+        } else {
+            MetricType::Gauge
+        };
+        let mut family = encoder.encode_descriptor(&name, metric.help, None, kind)?;
+        for Reading { labels, values } in readings {
+            let Some(value) = values.as_ref().and_then(|values| values.get(index)) else {
+                continue;
+            };
+            let mut sample = family.encode_family(labels)?;
+            if metric.is_counter {
+                sample.encode_counter::<NoLabelSet, _, f64>(value, None)?;
+            } else {
+                sample.encode_gauge(value)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+const fn counter(name: &'static str, help: &'static str, source: &'static str) -> Metric {
+    Metric {
+        is_counter: true,
+        ..gauge(name, help, source)
+    }
+}
+
+const fn gauge(name: &'static str, help: &'static str, source: &'static str) -> Metric {
+    Metric {
+        name,
+        help,
+        is_counter: false,
+        source,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::{FutureExt as _, future};
+    use prometheus_client::{encoding::text, registry::Registry};
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_server_that_hangs_is_down_and_has_no_other_metric() {
+        let labels = |name: &str| vec![("name", name.to_owned())];
+        let answer = future::ok(vec![7.0; postgres::METRICS.len()]).boxed();
+        let reads = vec![
+            (labels("hangs"), future::pending().boxed()),
+            (labels("answers"), answer),
+        ];
+        let statistics = Statistics::default();
+        statistics.state().databases = read_all(reads).await;
+        let mut registry = Registry::default();
+        registry.register_collector(Box::new(statistics.clone()));
+        let mut metrics = String::new();
+        text::encode(&mut metrics, &registry).unwrap();
+        for line in [
+            r#"orlop_postgres_up{name="hangs"} 0"#,
+            r#"orlop_postgres_up{name="answers"} 1"#,
+            r#"orlop_postgres_commits_total{name="answers"} 7.0"#,
+            r#"orlop_postgres_size_bytes{name="answers"} 7.0"#,
+        ] {
+            assert!(metrics.contains(line), "{line} is not in {metrics}");
+        }
+        assert_eq!(metrics.matches("hangs").count(), 1);
+        assert!(statistics.state().scraped.is_some());
+    }
+}

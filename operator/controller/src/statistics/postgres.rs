@@ -1,0 +1,108 @@
+//! Statistics of the databases that Orlop runs, read as the user of their clients.
+
+use std::{
+    collections::HashMap,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use anyhow::{Context as _, anyhow};
+use k8s_openapi::api::core::v1::Secret;
+use kube::Api;
+use orlop_crds::DatabaseTier;
+use tokio_postgres::{Config, NoTls};
+
+use super::{Metric, Reading, counter, gauge, read_all};
+use crate::{controller::Context, gauges::labels_of, key::ObjectKey};
+
+pub(super) const METRICS: [Metric; 10] = [
+    gauge("connections", "Connections of clients", "numbackends - 1"),
+    gauge(
+        "connections_max",
+        "Limit of the connections",
+        "current_setting('max_connections')",
+    ),
+    gauge(
+        "connections_waiting",
+        "Connections that wait for a lock",
+        "select count(*) from pg_stat_activity where wait_event_type = 'Lock'",
+    ),
+    gauge(
+        "oldest_transaction_seconds",
+        "Age of the oldest open transaction",
+        "select extract(epoch from now() - min(xact_start)) from pg_stat_activity",
+    ),
+    gauge("size_bytes", "Size on disk", "pg_database_size(datid)"),
+    counter("commits", "Committed transactions", "xact_commit"),
+    counter("rollbacks", "Aborted transactions", "xact_rollback"),
+    counter("deadlocks", "Deadlocks", "deadlocks"),
+    counter("blocks_hit", "Blocks found in the buffers", "blks_hit"),
+    counter("blocks_read", "Blocks read from files", "blks_read"),
+];
+
+/// Clients own the database, and could define functions with the names of PostgreSQL's own.
+const OPTIONS: &str = "-c search_path=pg_catalog -c statement_timeout=3s";
+
+/// Passwords that have worked, so that their Secrets are not read again.
+#[derive(Default)]
+pub(super) struct Passwords(Mutex<HashMap<ObjectKey, Vec<u8>>>);
+
+impl Passwords {
+    fn known(&self) -> MutexGuard<'_, HashMap<ObjectKey, Vec<u8>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+pub(super) async fn read(context: &Context, passwords: &Passwords) -> Vec<Reading> {
+    let mut known = std::mem::take(&mut *passwords.known());
+    let mut reads = Vec::new();
+    for database in context.informers.store::<DatabaseTier>().all() {
+        if database.spec.postgres.is_some() {
+            let password = known.remove(&ObjectKey::of(&database.metadata));
+            let labels = labels_of(&*database, []);
+            reads.push((labels, read_one(context, database, password, passwords)));
+        }
+    }
+    read_all(reads).await
+}
+
+async fn read_one(
+    context: &Context,
+    database: Arc<DatabaseTier>,
+    known: Option<Vec<u8>>,
+    passwords: &Passwords,
+) -> anyhow::Result<Vec<f64>> {
+    let key = ObjectKey::of(&database.metadata);
+    let login = orlop_plan::DatabaseLogin::of(&key.namespace, &key.name, &context.settings);
+    let password = if let Some(password) = known {
+        password
+    } else {
+        let secrets = Api::<Secret>::namespaced(context.client.clone(), &key.namespace);
+        let entries = secrets.get(&login.secret).await?.data;
+        let password = entries.and_then(|mut it| it.remove(login.password_key));
+        password.context("the binding has no password")?.0
+    };
+    let mut config = Config::new();
+    config.host(&login.host).port(login.port);
+    config.dbname(login.database).user(login.user);
+    config.password(&password).options(OPTIONS);
+    config.application_name("orlop-operator");
+    let (client, connection) = config.connect(NoTls).await?;
+    let columns = METRICS.map(|metric| format!("({})::float8", metric.source));
+    let columns = columns.join(", ");
+    let query =
+        format!("select {columns} from pg_stat_database where datname = current_database()");
+    let mut connection = Box::pin(connection);
+    let row = tokio::select! {
+        row = client.query_typed_one(&query, &[]) => row?,
+        ended = &mut connection => {
+            ended?;
+            return Err(anyhow!("the server has closed the connection"));
+        }
+    };
+    // Without its client, the connection ends the session. Otherwise the server would log a loss.
+    drop(client);
+    connection.await?;
+    passwords.known().insert(key, password);
+    let values = (0..METRICS.len()).map(|column| row.try_get(column));
+    Ok(values.collect::<Result<_, _>>()?)
+}

@@ -1,0 +1,67 @@
+//! Statistics of the nodes of caches.
+
+use std::net::IpAddr;
+
+use anyhow::Context as _;
+use orlop_crds::CacheTier;
+use orlop_plan::{Kind, ValkeySource};
+
+use super::{Metric, Reading, counter, gauge, read_all};
+use crate::{controller::Context, gauges::labels_of, key::ObjectKey, valkey};
+
+pub(super) const METRICS: [Metric; 8] = [
+    gauge("memory_used_bytes", "Allocated memory", "used_memory"),
+    gauge("memory_max_bytes", "Limit of the memory", "maxmemory"),
+    gauge("clients", "Connected clients", "connected_clients"),
+    counter("commands", "Commands", "total_commands_processed"),
+    counter("hits", "Reads of keys that exist", "keyspace_hits"),
+    counter("misses", "Reads of missing keys", "keyspace_misses"),
+    counter("evicted_keys", "Keys removed for memory", "evicted_keys"),
+    counter("expired_keys", "Keys removed at their time", "expired_keys"),
+];
+
+pub(super) async fn read(context: &Context) -> Vec<Reading> {
+    let mut reads = Vec::new();
+    for cache in context.informers.store::<CacheTier>().all() {
+        let reader = (Kind::CacheTier, ObjectKey::of(&cache.metadata));
+        let Some(source) = context.pollers.valkey_source(&reader) else {
+            continue;
+        };
+        for node in &source.nodes {
+            let labels = labels_of(&*cache, [("member", node.name.clone())]);
+            reads.push((labels, read_node(source.clone(), node.address)));
+        }
+    }
+    read_all(reads).await
+}
+
+async fn read_node(source: ValkeySource, address: Option<IpAddr>) -> anyhow::Result<Vec<f64>> {
+    let address = address.context("the node has no pod")?;
+    let mut connection = valkey::connect(&source, address).await?;
+    let mut info = redis::cmd("INFO");
+    info.arg(&["clients", "memory", "stats"]);
+    values(&info.query_async::<String>(&mut connection).await?)
+}
+
+fn values(info: &str) -> anyhow::Result<Vec<f64>> {
+    let value = |metric: &Metric| {
+        let mut fields = info.lines().filter_map(|line| line.split_once(':'));
+        let field = fields.find(|(name, _)| *name == metric.source);
+        let value = field.and_then(|(_, value)| value.parse().ok());
+        value.with_context(|| format!("failed to read {} of INFO", metric.source))
+    };
+    METRICS.iter().map(value).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fields_are_found_by_their_whole_name_and_a_missing_one_is_not_zero() {
+        let fields = METRICS.map(|it| format!("{0}_human:1M\r\n{0}:5\r\n", it.source));
+        assert_eq!(values(&fields.concat()).unwrap(), [5.0; 8]);
+        let error = values(&fields[1..].concat()).unwrap_err();
+        assert_eq!(error.to_string(), "failed to read used_memory of INFO");
+    }
+}
