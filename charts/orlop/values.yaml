@@ -110,6 +110,36 @@ metrics:
     # -- Its annotations, for example the folder.
     annotations: {}
 
+collector:
+  # -- Run an OpenTelemetry Collector on each node. It ships the logs and traces of applications.
+  enabled: false
+  # -- Its namespace, which must allow hostPath volumes. Empty means that of the release.
+  namespace: ""
+  # -- Image of the contrib distribution.
+  image: docker.io/otel/opentelemetry-collector-contrib:0.146.1
+  resources:
+    requests:
+      cpu: 50m
+      memory: 128Mi
+    limits:
+      memory: 512Mi
+  # Each target with a `url` gets all logs and traces. `authorizationSecret` names a Secret whose key
+  # `authorization` has the value of that HTTP header. `caSecret` names a Secret with the key `ca.crt`.
+  opensearch:
+    url: ""
+    authorizationSecret: ""
+    caSecret: ""
+  elasticsearch:
+    url: ""
+    authorizationSecret: ""
+    caSecret: ""
+  otlp:
+    url: ""
+    # -- http or grpc.
+    protocol: http
+    authorizationSecret: ""
+    caSecret: ""
+
 serviceAccount:
   # -- Name of the ServiceAccount. Empty means the name of the operator's Deployment.
   name: ""

@@ -7,6 +7,8 @@
     reason = "helper functions of tests may fail like the tests themselves"
 )]
 
+#[path = "chart/collector.rs"]
+mod collector;
 #[path = "chart/monitoring.rs"]
 mod monitoring;
 

@@ -1,0 +1,153 @@
+# The part of the collector's configuration that depends on no value. templates/_collector.tpl adds the
+# files to read and the exporters.
+extensions:
+  health_check: {endpoint: "[${env:POD_IP}]:13133"}
+  # Read positions and queues survive a restart.
+  file_storage:
+    directory: /var/lib/collector
+    compaction: {directory: /var/lib/collector, on_start: true, on_rebound: true}
+
+receivers:
+  filelog:
+    start_at: beginning
+    storage: file_storage
+    include_file_name: false
+    include_file_path: true
+    # The kubelet compresses files that were already read under their first name.
+    exclude: [/var/log/pods/*/*/*.gz, /var/log/pods/*/*/*.tmp]
+    retry_on_failure: {enabled: true, max_elapsed_time: 0}
+    operators:
+    # Joins the parts of lines above 16 KiB.
+    - {type: container, max_log_size: 1MiB}
+    - {type: remove, field: 'attributes["log.file.path"]'}
+    - {type: remove, field: attributes.logtag, on_error: send_quiet}
+  otlp:
+    protocols:
+      grpc: {endpoint: "[${env:POD_IP}]:4317"}
+      http: {endpoint: "[${env:POD_IP}]:4318"}
+
+processors:
+  memory_limiter: {check_interval: 1s, limit_percentage: 80, spike_limit_percentage: 20}
+  k8s_attributes:
+    # Otherwise the first lines after a start have no labels and are dropped.
+    wait_for_metadata: true
+    wait_for_metadata_timeout: 2m
+    filter: {node_from_env_var: NODE_NAME}
+    pod_association:
+    - sources: [{from: resource_attribute, name: k8s.pod.uid}]
+    - sources: [{from: connection}]
+    extract:
+      metadata: [k8s.namespace.name, k8s.pod.name, k8s.node.name]
+      # Only these labels: `app` and `app.kubernetes.io/name` cannot be fields of one index.
+      labels:
+      - {key: app.kubernetes.io/part-of, tag_name: service.namespace}
+      - {key: app.kubernetes.io/name, tag_name: service.name}
+      - {key: orlop.dev/revision, tag_name: service.version}
+      - {key: orlop.dev/owner-name, tag_name: orlop.owner}
+  filter/orlop:
+    logs:
+      log_record:
+      - resource.attributes["orlop.owner"] == nil and resource.attributes["service.name"] != "orlop-operator"
+
+  # The line stays text. As fields, the JSON of two programs could have two types for one name, and a
+  # search server would reject one of them.
+  transform/lines:
+    error_mode: silent
+    log_statements:
+    - context: resource
+      statements:
+      - set(resource.attributes["service.namespace"], resource.attributes["orlop.owner"])
+        where resource.attributes["service.namespace"] == nil
+      - set(resource.attributes["service.name"], resource.attributes["k8s.container.name"])
+        where resource.attributes["service.name"] == nil
+    - context: log
+      statements:
+      - merge_maps(log.cache, ParseJSON(log.body), "upsert") where HasPrefix(log.body, "{")
+      - set(log.trace_id.string, log.cache["traceId"]) where IsString(log.cache["traceId"])
+      - set(log.trace_id.string, log.cache["trace_id"]) where IsString(log.cache["trace_id"])
+      - set(log.span_id.string, log.cache["span_id"]) where IsString(log.cache["span_id"])
+      - set(log.severity_text, ToUpperCase(log.cache["level"])) where IsString(log.cache["level"])
+
+  # A line with `span_end` is also a span. It is rewritten as OTLP for the connector `otlpjson`.
+  filter/spans:
+    logs:
+      log_record:
+      - not IsMatch(log.body, "\"span_end\":\"[0-9]")
+  transform/spans:
+    error_mode: silent
+    log_statements:
+    - context: log
+      statements:
+      - 'set(log.cache, {"parent_span_id": "", "error": "", "status": 0, "sql": "", "queue": ""})'
+      - merge_maps(log.cache, ParseJSON(log.body), "upsert")
+      - set(log.cache["end"], Int(Double(log.cache["span_end"]) * 1000000.0) * 1000)
+      - set(log.cache["start"], log.cache["end"] - Int(Double(log.cache["seconds"]) * 1000000.0) * 1000)
+      - set(log.cache["code"], 0)
+      - set(log.cache["code"], 2) where log.cache["error"] != "" or log.cache["status"] >= 500
+      - set(log.body, "")
+      - >-
+        set(log.body, String({"resourceSpans": [{
+        "resource": {"attributes": [
+        {"key": "k8s.pod.uid", "value": {"stringValue": resource.attributes["k8s.pod.uid"]}}]},
+        "scopeSpans": [{"spans": [{
+        "traceId": log.cache["trace_id"],
+        "spanId": log.cache["span_id"],
+        "parentSpanId": log.cache["parent_span_id"],
+        "name": log.cache["span_name"],
+        "kind": Concat(["SPAN_KIND", ToUpperCase(log.cache["span_kind"])], "_"),
+        "startTimeUnixNano": String(log.cache["start"]),
+        "endTimeUnixNano": String(log.cache["end"]),
+        "status": {"code": log.cache["code"], "message": log.cache["error"]},
+        "attributes": [
+        {"key": "http.response.status_code", "value": {"intValue": Int(log.cache["status"])}},
+        {"key": "db.query.text", "value": {"stringValue": log.cache["sql"]}},
+        {"key": "messaging.destination.name", "value": {"stringValue": log.cache["queue"]}}]
+        }]}]}]}))
+  filter/converted:
+    logs:
+      log_record:
+      - log.body == ""
+  transform/attributes:
+    trace_statements:
+    - delete_key(span.attributes, "http.response.status_code") where span.attributes["http.response.status_code"] == 0
+    - delete_key(span.attributes, "db.query.text") where span.attributes["db.query.text"] == ""
+    - delete_key(span.attributes, "messaging.destination.name") where span.attributes["messaging.destination.name"] == ""
+
+connectors:
+  forward/spans: {}
+  forward/logs: {}
+  forward/traces: {}
+  otlpjson: {}
+
+service:
+  extensions: [health_check, file_storage]
+  telemetry:
+    logs: {encoding: json}
+    metrics:
+      readers:
+      - pull: {exporter: {prometheus: {host: "${env:POD_IP}", port: 8888}}}
+  pipelines:
+    logs/pods:
+      receivers: [filelog]
+      processors: [memory_limiter, k8s_attributes, filter/orlop, transform/lines]
+      exporters: [forward/logs, forward/spans]
+    logs/spans:
+      receivers: [forward/spans]
+      processors: [filter/spans, transform/spans, filter/converted]
+      exporters: [otlpjson]
+    traces/pods:
+      receivers: [otlpjson]
+      processors: [k8s_attributes, transform/attributes]
+      exporters: [forward/traces]
+    logs/otlp:
+      receivers: [otlp]
+      processors: [memory_limiter, k8s_attributes]
+      exporters: [forward/logs]
+    traces/otlp:
+      receivers: [otlp]
+      processors: [memory_limiter, k8s_attributes]
+      exporters: [forward/traces]
+    logs/export:
+      receivers: [forward/logs]
+    traces/export:
+      receivers: [forward/traces]
