@@ -1,24 +1,27 @@
-//! The programs for tests of Argo CD, Terraform and the scripts for GitHub.
+//! The programs for tests of Argo CD, Terraform, the scripts for GitHub, and logs.
 
 use std::fs;
-use std::path::PathBuf;
-use std::process::Command;
-use std::time::Duration;
+use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 
-use crate::cluster::Layout;
 use crate::cluster::packages::{self, Package};
+use crate::cluster::{self, Layout};
 use crate::progress::Progress;
-use crate::{command, go};
+use crate::{conda, go};
 
-/// For the action that comments a plan.
-pub(crate) const OF_ACTION: [Package; 2] = [("curl", "/usr/bin/curl"), ("jq", "/usr/bin/jq")];
-const OF_SOAK: [Package; 5] = [
+/// Part of the names of the tests that need OpenTofu.
+pub(crate) const TESTS_OF_OPENTOFU: &str = "stories::delivery::terraform::";
+
+const OF_TEST: [Package; 4] = [
+    ("curl", "/usr/bin/curl"),
+    ("git", "/usr/bin/git"),
+    ("jq", "/usr/bin/jq"),
+    ("redis-server", "/usr/bin/redis-server"),
+];
+const OF_SOAK: [Package; 3] = [
     ("buildah", "/usr/bin/buildah"),
     ("docker-registry", "/usr/bin/docker-registry"),
-    ("git", "/usr/bin/git"),
-    ("redis-server", "/usr/bin/redis-server"),
     ("skopeo", "/usr/bin/skopeo"),
 ];
 /// Packages of conda-forge. Debian has none of them, and each takes minutes to compile.
@@ -27,50 +30,62 @@ const OF_TERRAFORM: [&str; 3] = [
     "terraform-provider-helm=3.1.2",
     "terraform-provider-kubernetes=3.1.0",
 ];
-/// For a download of 100 MB.
-const INSTALL_LIMIT: Duration = Duration::from_mins(10);
+const OPENSEARCH: &str = "opensearch=3.5.0";
+const COLLECTOR_IMAGE: &str = "orlop.dev/collector:local";
 
-/// Installs and builds the programs, and returns the variables for the tests.
+/// Names and values of environment variables for tests.
+pub(crate) type Variables = Vec<(String, String)>;
+
+/// Prepares the short tests. Without micromamba, OpenTofu is left out.
 ///
 /// `ORLOP_OPENTOFU` is a folder with `bin/tofu` and the providers in `plugins`. `ORLOP_ARGOCD` is the
 /// program of `e2e/delivery/argocd`, and `ORLOP_ARGOCD_SOURCE` the folder of Argo CD's module.
-pub(crate) fn prepare(layout: &Layout, progress: Progress) -> Result<Vec<(String, String)>> {
-    packages::ensure(&[&OF_ACTION[..], &OF_SOAK].concat(), progress)?;
-    let opentofu = opentofu(layout, progress)?;
+pub(crate) fn prepare_test(layout: &Layout, progress: Progress) -> Result<Variables> {
+    packages::ensure(&OF_TEST, progress)?;
     let (argocd, source) = go::argocd(layout, progress)?;
-    let variables = [
-        ("ORLOP_OPENTOFU", opentofu),
-        ("ORLOP_ARGOCD", argocd),
-        ("ORLOP_ARGOCD_SOURCE", source),
+    let mut variables = vec![
+        variable("ORLOP_ARGOCD", &argocd),
+        variable("ORLOP_ARGOCD_SOURCE", &source),
     ];
-    let text = |(name, path): (&str, PathBuf)| (name.to_owned(), path.display().to_string());
-    Ok(variables.map(text).into())
+    if conda::is_available() {
+        variables.push(variable("ORLOP_OPENTOFU", &opentofu(layout, progress)?));
+    }
+    Ok(variables)
+}
+
+pub(crate) fn prepare_soak(layout: &Layout, progress: Progress) -> Result<Variables> {
+    packages::ensure(&OF_SOAK, progress)?;
+    opentofu(layout, progress)?;
+    prepare_test(layout, progress)
+}
+
+/// `ORLOP_OPENSEARCH` is a folder with `bin/opensearch`. `ORLOP_COLLECTOR` is the program of
+/// `e2e/collector`, and `ORLOP_COLLECTOR_IMAGE` its image.
+pub(crate) fn prepare_logs(layout: &Layout, progress: Progress) -> Result<Variables> {
+    let root = layout.source();
+    let opensearch = conda::install(root, "opensearch", &[OPENSEARCH], progress, |_| Ok(()))?;
+    let collector = go::collector(layout, progress)?;
+    cluster::images::import_program(layout, &collector, COLLECTOR_IMAGE, progress)?;
+    Ok(vec![
+        variable("ORLOP_OPENSEARCH", &opensearch),
+        variable("ORLOP_COLLECTOR", &collector),
+        ("ORLOP_COLLECTOR_IMAGE".into(), COLLECTOR_IMAGE.into()),
+    ])
+}
+
+fn variable(name: &str, path: &Path) -> (String, String) {
+    (name.to_owned(), path.display().to_string())
 }
 
 fn opentofu(layout: &Layout, progress: Progress) -> Result<PathBuf> {
-    let folder = layout.source().join("target/opentofu");
-    let (record, wanted) = (folder.join("installed"), OF_TERRAFORM.join("\n"));
-    if fs::read_to_string(&record).is_ok_and(|installed| installed == wanted) {
-        return Ok(folder);
-    }
-    progress.step("install OpenTofu", || {
-        if folder.exists() {
-            fs::remove_dir_all(&folder)?;
-        }
-        let mut create = Command::new("micromamba");
-        create
-            .args(["create", "--yes", "--quiet", "--override-channels"])
-            .args(["--channel", "conda-forge", "--prefix"])
-            .arg(&folder)
-            .args(OF_TERRAFORM);
-        command::run(&mut create, INSTALL_LIMIT)
-            .context("failed to install OpenTofu from conda-forge; this needs micromamba")?;
-        // OpenTofu looks for providers below the name of its own registry.
-        fs::rename(
-            folder.join("plugins/registry.terraform.io"),
-            folder.join("plugins/registry.opentofu.org"),
-        )?;
-        Ok(fs::write(&record, wanted)?)
-    })?;
-    Ok(folder)
+    // OpenTofu looks for providers below the name of its own registry.
+    let rename = |folder: &Path| {
+        let plugins = folder.join("plugins");
+        let installed = plugins.join("registry.terraform.io");
+        Ok(fs::rename(
+            installed,
+            plugins.join("registry.opentofu.org"),
+        )?)
+    };
+    conda::install(layout.source(), "opentofu", &OF_TERRAFORM, progress, rename)
 }

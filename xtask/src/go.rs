@@ -20,6 +20,45 @@ const QUERY_LIMIT: Duration = Duration::from_mins(5);
 /// The module of the local Kubernetes and its tools.
 const CLUSTER_MODULE: &str = "cluster";
 
+/// Large packages in which the programs spend little time. They compile faster without optimisation.
+const RARELY_RUN: &[&str] = &[
+    "cloud.google.com",
+    "github.com/Azure",
+    "github.com/AzureAD",
+    "github.com/ProtonMail",
+    "github.com/argoproj",
+    "github.com/casbin",
+    "github.com/cloudflare",
+    "github.com/container-storage-interface",
+    "github.com/elastic",
+    "github.com/go-git",
+    "github.com/google/gnostic-models",
+    "github.com/google/go-github",
+    "github.com/open-telemetry",
+    "github.com/opensearch-project",
+    "github.com/quic-go",
+    "github.com/redis",
+    "go.opentelemetry.io/collector",
+    "go.opentelemetry.io/otel/semconv",
+    "helm.sh",
+    "k8s.io/client-go/applyconfigurations",
+    "k8s.io/client-go/informers",
+    "k8s.io/client-go/kubernetes",
+    "k8s.io/client-go/listers",
+    "k8s.io/dynamic-resource-allocation",
+    "k8s.io/kubectl",
+    "k8s.io/kubernetes/cmd",
+    "k8s.io/kubernetes/pkg/apis",
+    "k8s.io/kubernetes/pkg/controller",
+    "k8s.io/kubernetes/pkg/generated",
+    "k8s.io/kubernetes/pkg/registry",
+    "k8s.io/kubernetes/pkg/scheduler",
+    "k8s.io/kubernetes/pkg/volume",
+    "k8s.io/kubernetes/plugin",
+    "oras.land",
+    "sigs.k8s.io/kustomize",
+];
+
 struct Program {
     name: &'static str,
     /// Folder of the module below `e2e`.
@@ -56,6 +95,13 @@ const ARGOCD: Program = Program {
     package: ".",
     sources: &[".", "../lua"],
 };
+/// The OpenTelemetry Collector with the components of the chart.
+const COLLECTOR: Program = Program {
+    name: "collector",
+    module: "collector",
+    package: ".",
+    sources: &["."],
+};
 const ACTIONLINT: Program = Program {
     name: "actionlint",
     module: "delivery/actionlint",
@@ -90,6 +136,11 @@ pub(crate) fn argocd(layout: &Layout, progress: Progress) -> anyhow::Result<(Pat
     build(layout, &[&ARGOCD], "build Argo CD", progress)?;
     let source = source(layout, ARGOCD.module, "github.com/argoproj/argo-cd/v3")?;
     Ok((layout.bin().join(ARGOCD.name), source))
+}
+
+pub(crate) fn collector(layout: &Layout, progress: Progress) -> anyhow::Result<PathBuf> {
+    build(layout, &[&COLLECTOR], "build the collector", progress)?;
+    Ok(layout.bin().join(COLLECTOR.name))
 }
 
 pub(crate) fn actionlint(layout: &Layout, progress: Progress) -> anyhow::Result<PathBuf> {
@@ -139,14 +190,9 @@ fn build(
         fs::create_dir_all(&unfinished)?;
         let mut build = go(layout, module);
         build
-            // The linker removes debug information, so the compiler need not create it. This saves a tenth
-            // of its time.
-            .args([
-                "build",
-                "-trimpath",
-                "-gcflags=all=-dwarf=false",
-                "-ldflags",
-            ])
+            .args(["build", "-trimpath"])
+            .args(compiler_flags())
+            .arg("-ldflags")
             .arg(linker_flags(layout, module)?)
             .arg("-o")
             .arg(&unfinished)
@@ -181,6 +227,7 @@ fn digest(layout: &Layout, program: &Program) -> anyhow::Result<String> {
         digest
             .update(fs::read(&file).with_context(|| format!("failed to read {}", file.display()))?);
     }
+    digest.update(compiler_flags().concat());
     digest.update(linker_flags(layout, program.module)?);
     let compiler = output(Command::new("go").arg("version"), QUERY_LIMIT)
         .context("Kubernetes is built with Go; install Go 1.26 or newer")?;
@@ -219,6 +266,15 @@ fn go(layout: &Layout, module: &str) -> Command {
         .env("GOGC", "400")
         .env("GOMEMLIMIT", "3GiB");
     command
+}
+
+/// The linker removes debug information, so the compiler need not create it. This saves a tenth of its
+/// time. All modules have the same flags, so that they share compiled packages.
+fn compiler_flags() -> Vec<String> {
+    let unoptimised = RARELY_RUN.iter();
+    let unoptimised = unoptimised.map(|path| format!("-gcflags={path}/...=-dwarf=false -N -l"));
+    let all = "-gcflags=all=-dwarf=false".to_owned();
+    [all].into_iter().chain(unoptimised).collect()
 }
 
 /// Removes symbols, and sets the version of Kubernetes, which is v0.0.0-master otherwise.

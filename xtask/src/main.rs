@@ -6,6 +6,7 @@ mod build_images;
 mod cargo;
 mod cluster;
 mod command;
+mod conda;
 mod delivery;
 mod down;
 mod generate;

@@ -35,6 +35,7 @@ pub(crate) const VERB: Verb = Verb {
                 "jobs",
                 "Jobs with killed workers, broker restarts, alarms and an absent handler",
             ),
+            ("logs", "Logs and traces, with the collector and OpenSearch"),
             (
                 "monitoring",
                 "Every panel and every alert of the chart, with Prometheus",
@@ -42,6 +43,10 @@ pub(crate) const VERB: Verb = Verb {
             (
                 "outages",
                 "A minute without a zone, the API server or a data service",
+            ),
+            (
+                "plans",
+                "A hundred edits of the shop, compared with their plans",
             ),
             (
                 "releases",
@@ -73,14 +78,16 @@ struct Soak {
     images: Profile,
 }
 
-type Prepare = fn(&Layout, Progress) -> Result<Vec<(String, String)>>;
+type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
 
-const SOAKS: [(&str, &Soak); 9] = [
+const SOAKS: [(&str, &Soak); 11] = [
     ("complete", &COMPLETE),
     ("delivery", &DELIVERY),
     ("jobs", &JOBS),
+    ("logs", &LOGS),
     ("monitoring", &MONITORING),
     ("outages", &OUTAGES),
+    ("plans", &PLANS),
     ("releases", &RELEASES),
     ("simulator", &SIMULATOR),
     ("speed", &SPEED),
@@ -114,7 +121,7 @@ const COMPLETE: Soak = Soak {
 
 const DELIVERY: Soak = Soak {
     tests: &["stories::delivery::"],
-    prepare: delivery::prepare,
+    prepare: delivery::prepare_soak,
     ..LIVE
 };
 
@@ -136,6 +143,12 @@ const JOBS: Soak = Soak {
     ..LIVE
 };
 
+const LOGS: Soak = Soak {
+    tests: &["stories::logs::"],
+    prepare: delivery::prepare_logs,
+    ..LIVE
+};
+
 const MONITORING: Soak = Soak {
     tests: &["alone::monitoring::"],
     prepare: |_, progress| {
@@ -152,6 +165,11 @@ const OUTAGES: Soak = Soak {
         "stories::outage::",
     ],
     variables: &[("ORLOP_OUTAGE_SECS", "60")],
+    ..LIVE
+};
+
+const PLANS: Soak = Soak {
+    tests: &["stories::plans::"],
     ..LIVE
 };
 
@@ -231,12 +249,8 @@ fn jobs(soak: &Soak, programs: &Programs, progress: Progress) -> Result<Vec<Job>
     let prepared = (soak.prepare)(&Layout::of_this_checkout()?, progress)?;
     for job in &mut jobs {
         job.limit = LIMIT;
-        for (name, value) in soak.variables {
-            job.variables.push(((*name).to_owned(), value.into()));
-        }
-        for (name, value) in &prepared {
-            job.variables.push((name.clone(), value.into()));
-        }
+        job.set(soak.variables);
+        job.set(&prepared);
     }
     Ok(jobs)
 }

@@ -16,17 +16,19 @@ use anyhow::bail;
 use lexopt::{Arg, Error, Parser};
 
 use self::durations::Durations;
+use self::pool::Outcome;
 pub(crate) use self::pool::{Job, Pool};
 pub(crate) use self::programs::{Needs, Programs};
 pub(crate) use self::report::Report;
 pub(crate) use self::services::{disruptions_of_broker, with_services};
 use crate::arguments::{Help, Verb, choose, text};
 use crate::cargo::Profile;
-use crate::cluster::{self, Layout, packages};
+use crate::cluster::{self, Layout};
+use crate::delivery::Variables;
 use crate::parallel::both;
 use crate::progress::Progress;
 use crate::stages::Stages;
-use crate::{delivery, go, images, up, workspace};
+use crate::{conda, delivery, go, images, up, workspace};
 
 /// Most tests of the cluster that run side by side. Fewer run on a busy machine.
 const AT_ONCE: usize = 6;
@@ -83,96 +85,132 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
 fn run(args: &Args) -> anyhow::Result<()> {
     let root = workspace::root();
     let layout = Layout::of_this_checkout()?;
-    let pool = Pool::new(root.join("target/tests"));
-    let includes = |part| args.part.is_none_or(|only| only == part);
     let (mut stages, mut report) = (Stages::new(), Report::default());
-    let programs = report.step(&mut stages, "build", || {
-        build(&root, &layout, includes(Part::Cluster))
+    let built = report.step(&mut stages, "build", || {
+        build(&root, &layout, args.part != Some(Part::Unit))
     });
-    if let Some(programs) = programs {
-        let durations = Durations::read();
-        if includes(Part::Unit) {
-            report.tests(&mut stages, "unit tests", || {
-                let mut jobs = programs.unit_tests(&layout);
-                durations.sort(&mut jobs);
-                pool.run(jobs, thread::available_parallelism().map_or(1, usize::from))
-            });
-        }
-        if includes(Part::Cluster) {
-            run_live(
-                &programs,
-                &durations,
-                &args.only,
-                &pool,
-                &mut stages,
-                &mut report,
-            );
+    if let Some((programs, variables)) = built {
+        let run = Run {
+            layout,
+            programs,
+            variables,
+            durations: Durations::read(),
+            pool: Pool::new(root.join("target/tests")),
+            only: &args.only,
+        };
+        if args.part == Some(Part::Unit) {
+            report.tests(&mut stages, "unit tests", || run.unit_tests());
+        } else {
+            run.with_cluster(args.part.is_none(), &mut stages, &mut report);
         }
         if args.part.is_none()
-            && let Err(error) = durations.write(report.outcomes())
+            && let Err(error) = run.durations.write(report.outcomes())
         {
             let message = format!("the durations of tests are not stored: {error:#}");
-            pool.progress.line(&message);
+            run.pool.progress.line(&message);
         }
     }
     report.finish(&stages)
 }
 
 /// Builds the tests and everything that takes long to build for the local Kubernetes.
-fn build(root: &Path, layout: &Layout, with_cluster: bool) -> anyhow::Result<Programs> {
+fn build(
+    root: &Path,
+    layout: &Layout,
+    with_cluster: bool,
+) -> anyhow::Result<(Programs, Variables)> {
     let progress = Progress::new();
     let tests = || progress.step("compile the tests", || Programs::build(root, false));
-    let (programs, ()) = both(tests, || {
+    both(tests, || {
         if !with_cluster {
             // The tests of the chart need it.
-            return go::helm(layout, progress).map(drop);
+            return go::helm(layout, progress).map(|_| Variables::new());
         }
-        both(
-            || cluster::up(layout, progress),
-            || images::prepare(root, progress),
-        )
-        .map(drop)
-    })?;
-    Ok(programs)
+        // Argo CD comes second, because it shares most packages with Kubernetes.
+        let programs = || {
+            cluster::up(layout, progress)?;
+            delivery::prepare_test(layout, progress)
+        };
+        let (variables, _) = both(programs, || images::prepare(root, progress))?;
+        Ok(variables)
+    })
 }
 
-/// Runs the tests that need the local Kubernetes. `text` is part of their names.
-fn run_live(
-    programs: &Programs,
-    durations: &Durations,
-    text: &str,
-    pool: &Pool,
-    stages: &mut Stages,
-    report: &mut Report,
-) {
-    let installed = report.step(stages, "install Orlop", || {
-        packages::ensure(&delivery::OF_ACTION, pool.progress)?;
-        up::with_smallest_example(Profile::Dev)
-    });
-    if installed.is_none() {
-        return;
+struct Run<'a> {
+    layout: Layout,
+    programs: Programs,
+    /// For the tests of the cluster.
+    variables: Variables,
+    durations: Durations,
+    pool: Pool,
+    /// Part of the names of the tests that need the cluster.
+    only: &'a str,
+}
+
+impl Run<'_> {
+    fn with_cluster(&self, has_unit_tests: bool, stages: &mut Stages, report: &mut Report) {
+        let installed = report.step(stages, "install Orlop", || {
+            up::with_smallest_example(Profile::Dev)
+        });
+        if installed.is_none() {
+            return;
+        }
+        if has_unit_tests {
+            // Tests with data services mostly wait, and unit tests only compute.
+            report.tests(stages, "unit tests and tests with data services", || {
+                let (unit, others) = both(|| self.unit_tests(), || self.service_tests())?;
+                Ok([unit, others].concat())
+            });
+        } else {
+            report.tests(stages, "tests with data services", || self.service_tests());
+        }
+        for (stage, needs, at_once) in [
+            ("tests side by side", Needs::Cluster, AT_ONCE),
+            ("tests one by one", Needs::WholeCluster, 1),
+        ] {
+            report.tests(stages, stage, || {
+                self.pool.run(with_kubeconfig(self.jobs(needs)?)?, at_once)
+            });
+        }
+        if report.outcomes().is_empty() {
+            report.step(stages, "selection", || -> anyhow::Result<()> {
+                bail!("no test has a name that contains {:?}", self.only)
+            });
+        }
     }
-    let before = report.outcomes().len();
-    for (stage, needs, at_once) in [
-        // These tests measure, and each starts services of its own.
-        ("tests with data services", Needs::Services, 1),
-        ("tests side by side", Needs::Cluster, AT_ONCE),
-        ("tests one by one", Needs::WholeCluster, 1),
-    ] {
-        report.tests(stages, stage, || {
-            let mut jobs = programs.tests(needs)?;
-            jobs.retain(|job| job.name().contains(text));
-            durations.sort(&mut jobs);
-            if needs == Needs::Services && !jobs.is_empty() {
-                return with_services(jobs, |jobs| pool.run(jobs, at_once));
+
+    fn unit_tests(&self) -> anyhow::Result<Vec<Outcome>> {
+        let mut jobs = self.programs.unit_tests(&self.layout);
+        self.durations.sort(&mut jobs);
+        let cores = thread::available_parallelism().map_or(1, usize::from);
+        self.pool.run(jobs, cores)
+    }
+
+    /// Runs one at a time, because these tests share a broker and start services of their own.
+    fn service_tests(&self) -> anyhow::Result<Vec<Outcome>> {
+        let jobs = self.jobs(Needs::Services)?;
+        if jobs.is_empty() {
+            return Ok(Vec::new());
+        }
+        with_services(jobs, |jobs| self.pool.run(jobs, 1))
+    }
+
+    /// The selected tests, the longest first.
+    fn jobs(&self, needs: Needs) -> anyhow::Result<Vec<Job>> {
+        let mut jobs = self.programs.tests(needs)?;
+        jobs.retain(|job| job.name().contains(self.only));
+        if needs == Needs::Cluster && !conda::is_available() {
+            let needs_it = |job: &mut Job| job.name().contains(delivery::TESTS_OF_OPENTOFU);
+            for job in jobs.extract_if(.., needs_it) {
+                let line = format!("  not run, because micromamba is missing: {}", job.name());
+                self.pool.progress.line(&line);
             }
-            pool.run(with_kubeconfig(jobs)?, at_once)
-        });
-    }
-    if report.outcomes().len() == before {
-        report.step(stages, "selection", || -> anyhow::Result<()> {
-            bail!("no test has a name that contains {text:?}")
-        });
+        }
+        for job in &mut jobs {
+            job.set(&self.variables);
+        }
+        self.durations.sort(&mut jobs);
+        Ok(jobs)
     }
 }
 

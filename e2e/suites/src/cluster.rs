@@ -177,7 +177,7 @@ impl Cluster {
     }
 
     /// Address of the control plane, which runs on this machine.
-    pub(crate) fn address(&self) -> Result<IpAddr> {
+    pub fn address(&self) -> Result<IpAddr> {
         let host = &self.host;
         host.parse()
             .with_context(|| format!("the API server's host '{host}' is not an address"))

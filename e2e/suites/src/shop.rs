@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::{Context as _, Result, ensure};
-use http::Request;
+use http::{Request, request::Builder};
 use serde_json::{Value, json};
 use tokio::time::interval;
 
@@ -80,9 +80,18 @@ impl Shop {
 
     /// Creates an order with one item. The API publishes a job for its mail.
     async fn order(&self) -> Result<String> {
+        create(self.edge, "orders", &self.new_order()).await
+    }
+
+    /// Creates an order as a proxy that has given the request this id.
+    pub async fn order_with_id(&self, request_id: &str) -> Result<String> {
+        let request = Request::post("/api/orders").header("x-request-id", request_id);
+        post(self.edge, request, &self.new_order()).await
+    }
+
+    fn new_order(&self) -> Value {
         let item = json!({"product": self.product, "quantity": 1, "unitPrice": "17.25"});
-        let order = json!({"customer": self.customer, "items": [item]});
-        create(self.edge, "orders", &order).await
+        json!({"customer": self.customer, "items": [item]})
     }
 
     async fn read(&self, collection: &str, id: &str) -> Result<Response> {
@@ -124,7 +133,11 @@ impl Visits {
 
 /// Creates an object through the API and returns its id.
 async fn create(edge: SocketAddr, collection: &str, object: &Value) -> Result<String> {
-    let request = Request::post(format!("/api/{collection}"))
+    post(edge, Request::post(format!("/api/{collection}")), object).await
+}
+
+async fn post(edge: SocketAddr, request: Builder, object: &Value) -> Result<String> {
+    let request = request
         .header("content-type", "application/json")
         .body(object.to_string())?;
     let response = send(edge, request).await?;

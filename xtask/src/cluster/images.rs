@@ -49,8 +49,21 @@ pub(crate) fn import(
 pub(crate) fn import_pause(layout: &Layout, progress: Progress) -> anyhow::Result<()> {
     let archive = layout.images().join("pause.tar");
     if !archive.exists() {
-        create_pause(layout, &archive).context("failed to create the pause image")?;
+        let program = go::pause(layout)?;
+        create(layout, &program, PAUSE_IMAGE).context("failed to create the pause image")?;
     }
+    import(layout, &[archive], progress)
+}
+
+/// Creates and imports an image with one static program of the folder `bin`.
+pub(crate) fn import_program(
+    layout: &Layout,
+    program: &Path,
+    image: &str,
+    progress: Progress,
+) -> anyhow::Result<()> {
+    let archive = create(layout, program, image);
+    let archive = archive.with_context(|| format!("failed to create {image}"))?;
     import(layout, &[archive], progress)
 }
 
@@ -216,21 +229,19 @@ fn member(archive: &Path, name: &str) -> anyhow::Result<String> {
     )
 }
 
-/// Writes a docker-archive with one layer, which contains one file.
-fn create_pause(layout: &Layout, archive: &Path) -> anyhow::Result<()> {
-    let binary = go::pause(layout)?;
-    let work = layout.images().join("pause");
+/// Writes a docker-archive with one layer, which contains one program. Returns its path.
+fn create(layout: &Layout, program: &Path, image: &str) -> anyhow::Result<PathBuf> {
+    let name = program.file_name().context("the program has no name")?;
+    let work = layout.images().join(name);
+    let archive = work.with_extension("tar");
     fs::create_dir_all(&work)?;
     let layer = work.join("layer.tar");
     let mut tar = reproducible_tar(&layer, &layout.bin());
-    run(
-        tar.arg(binary.file_name().context("the binary has a name")?),
-        QUERY_LIMIT,
-    )?;
+    run(tar.arg(name), QUERY_LIMIT)?;
     let config = json!({
         "architecture": if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" },
         "os": "linux",
-        "config": {"Entrypoint": ["/pause"], "User": "65535:65535"},
+        "config": {"Entrypoint": [Path::new("/").join(name)], "User": "65535:65535"},
         "rootfs": {
             "type": "layers",
             "diff_ids": [format!("sha256:{:x}", Sha256::digest(fs::read(&layer)?))],
@@ -238,7 +249,7 @@ fn create_pause(layout: &Layout, archive: &Path) -> anyhow::Result<()> {
     });
     let manifest = json!([{
         "Config": "config.json",
-        "RepoTags": [PAUSE_IMAGE],
+        "RepoTags": [image],
         "Layers": ["layer.tar"],
     }]);
     write_atomically(&work.join("config.json"), config.to_string().as_bytes())?;
@@ -250,8 +261,8 @@ fn create_pause(layout: &Layout, archive: &Path) -> anyhow::Result<()> {
         tar.args(["manifest.json", "config.json", "layer.tar"]),
         QUERY_LIMIT,
     )?;
-    fs::rename(&new, archive)?;
-    Ok(())
+    fs::rename(&new, &archive)?;
+    Ok(archive)
 }
 
 fn reproducible_tar(archive: &Path, directory: &Path) -> Command {

@@ -58,6 +58,14 @@ impl Job {
         }
     }
 
+    /// Adds environment variables.
+    pub(crate) fn set(&mut self, variables: &[(impl AsRef<str>, impl AsRef<str>)]) {
+        for (name, value) in variables {
+            let variable = (name.as_ref().to_owned(), value.as_ref().into());
+            self.variables.push(variable);
+        }
+    }
+
     fn log(&self, logs: &Path) -> PathBuf {
         let name = self.name().replace("::", ".").replace('/', ".");
         logs.join(format!("{name}.log"))

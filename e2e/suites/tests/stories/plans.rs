@@ -1,33 +1,28 @@
 //! `orlop plan` and `orlop apply --plan`, compared with the operator's writes.
 
+mod edits;
+mod effects;
+
 use std::{collections::BTreeSet, path::PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
 use orlop_suites::{
-    TestNamespace, WAIT_MAX, built, eventually, figure, fixture, in_namespace, ready_object,
-    soak_value,
+    TestNamespace, WAIT_MAX, built, document, eventually, figure, fixture, in_namespace,
+    ready_object, soak_value, with,
 };
 use serde_json::{Value, json};
 use tokio::{fs, process::Command};
 
-/// Number of edits. The default makes each kind of edit once.
+use self::{
+    edits::{Edit, PRIVATE},
+    effects::{Effects, Running},
+};
+
+/// Number of edits.
 const EDITS: &str = "ORLOP_PLANNED_EDITS";
 /// Seed of the order of the edits.
 const SEED: &str = "ORLOP_SEED";
-/// Start of the values of `env`.
-const PRIVATE: &str = "private-";
-
-#[derive(Clone, Copy, Debug)]
-enum Edit {
-    Variable,
-    Replicas,
-    Route,
-    /// Adds or removes a service.
-    Component,
-    /// Empties an object, or fills it again.
-    Resources,
-}
 
 /// Resource, name, and whether the write is a deletion.
 type Writes = BTreeSet<(String, String, bool)>;
@@ -35,19 +30,20 @@ type Writes = BTreeSet<(String, String, bool)>;
 #[tokio::test]
 async fn the_operator_makes_exactly_the_writes_that_a_plan_has_announced() -> Result<()> {
     in_namespace("plans", async |namespace| {
-        let edits = Edit::seeded(soak_value(SEED, 1)?);
-        let edits = edits.take(soak_value(EDITS, Edit::ALL.len())?);
-        let user = User::new(namespace).await?;
-        let mut manifest = fixture("planned")?;
-        let mut writes = user.deliver(&manifest).await?;
-        for (number, edit) in edits.enumerate() {
-            println!("edit {number}: {edit:?}");
-            edit.make(&mut manifest, number)?;
-            let delivered = user.deliver(&manifest).await;
-            writes += delivered.with_context(|| format!("edit {number}: {edit:?}"))?;
-        }
-        figure("plans.announced", writes, "writes");
-        Ok(())
+        let kinds = Edit::OF_SERVICES;
+        edit(namespace, fixture("planned")?, kinds.into(), kinds.len()).await
+    })
+    .await
+}
+
+#[tokio::test]
+#[ignore = "cargo xtask soak plans"]
+async fn every_write_restart_and_lost_volume_of_the_shop_is_announced() -> Result<()> {
+    in_namespace("shop-plans", async |namespace| {
+        let quick = json!({"drain": "1s", "keepOld": "0s"});
+        let shop = with(document("examples/shop/app.yaml")?, "/spec/release", quick)?;
+        let kinds = [&Edit::OF_SERVICES[..], &Edit::OF_SHOP].concat();
+        edit(namespace, shop, kinds, 100).await
     })
     .await
 }
@@ -87,55 +83,29 @@ async fn a_plan_shows_conflicts_and_is_refused_when_it_is_stale() -> Result<()> 
     .await
 }
 
-impl Edit {
-    const ALL: [Self; 5] = [
-        Self::Variable,
-        Self::Replicas,
-        Self::Route,
-        Self::Component,
-        Self::Resources,
-    ];
-
-    /// All edits again and again, each time in another order.
-    fn seeded(seed: u64) -> impl Iterator<Item = Self> {
-        println!("seed: {seed}");
-        let mut state = seed;
-        let rounds = std::iter::repeat_with(move || {
-            let mut edits = Self::ALL;
-            edits.sort_by_cached_key(|_| {
-                // The linear congruential generator of Knuth's MMIX.
-                state = state.wrapping_mul(6_364_136_223_846_793_005);
-                state = state.wrapping_add(1_442_695_040_888_963_407);
-                state
-            });
-            edits
-        });
-        rounds.flatten()
+/// Delivers the manifest, and then each edit of it.
+async fn edit(
+    namespace: &TestNamespace,
+    mut manifest: Value,
+    kinds: Vec<Edit>,
+    count: usize,
+) -> Result<()> {
+    let edits = Edit::seeded(kinds, soak_value(SEED, 1)?);
+    let user = User::new(namespace).await?;
+    let mut sum = user.deliver(&manifest).await?;
+    for (number, edit) in edits.take(soak_value(EDITS, count)?).enumerate() {
+        manifest = edit.make(manifest, number)?;
+        let effects = user.deliver(&manifest).await;
+        let effects = effects.with_context(|| format!("edit {number}: {edit:?}"))?;
+        println!("edit {number}: {edit:?}: {effects:?}");
+        sum.writes += effects.writes;
+        sum.restarts += effects.restarts;
+        sum.destroyed += effects.destroyed;
     }
-
-    fn make(self, manifest: &mut Value, number: usize) -> Result<()> {
-        let services = manifest["spec"]["services"].as_array_mut();
-        let services = services.context("the application has no services")?;
-        let toggle = |field: &mut Value, one: Value, other: Value| {
-            *field = if *field == one { other } else { one };
-        };
-        match self {
-            Self::Variable => services[0]["env"][0]["value"] = json!(format!("{PRIVATE}e{number}")),
-            Self::Replicas => toggle(&mut services[0]["replicas"], json!(1), json!(2)),
-            Self::Route => services[0]["routes"][0]["path"] = json!(format!("/v{number}")),
-            Self::Component if services.len() > 2 => services.truncate(2),
-            Self::Component => {
-                let mut added = services[1].clone();
-                added["name"] = "added".into();
-                services.push(added);
-            }
-            Self::Resources => {
-                let limits = json!({"limits": {"memory": "64Mi"}});
-                toggle(&mut services[1]["resources"], json!({}), limits);
-            }
-        }
-        Ok(())
-    }
+    figure("plans.announced", sum.writes, "writes");
+    figure("plans.restarted", sum.restarts, "components");
+    figure("plans.destroyed", sum.destroyed, "volumes");
+    Ok(())
 }
 
 const APPLY: [&str; 3] = ["apply", "--plan", "plan.json"];
@@ -153,8 +123,9 @@ impl<'a> User<'a> {
         Ok(Self { namespace, folder })
     }
 
-    /// Plans and applies a manifest, and compares the writes. Returns their number.
-    async fn deliver(&self, manifest: &Value) -> Result<usize> {
+    /// Plans and applies a manifest, and compares the effects with the plan.
+    async fn deliver(&self, manifest: &Value) -> Result<Effects> {
+        let before = Running::read(self.namespace).await?;
         let began = Timestamp::now();
         let plan = self.plan(manifest, 2).await?;
         let announced = writes_of(&plan);
@@ -174,10 +145,17 @@ impl<'a> User<'a> {
             Ok(())
         })
         .await?;
+        let effects = eventually(WAIT_MAX, "the announced pods and claims end", async || {
+            before.compare(&Running::read(self.namespace).await?, &plan)
+        })
+        .await?;
         let made = self.made(began).await?;
         let further: Vec<_> = made.difference(&announced).collect();
         ensure!(further.is_empty(), "{further:?} are not in {plan}");
-        Ok(made.len())
+        Ok(Effects {
+            writes: made.len(),
+            ..effects
+        })
     }
 
     /// The operator's successful writes, without those of a status and events.

@@ -19,51 +19,26 @@ use self::instance::ArgoCd;
 use super::volume_claims;
 
 #[tokio::test]
-#[ignore = "needs Argo CD"]
+async fn an_application_is_synced_reports_a_broken_image_and_keeps_its_data() -> Result<()> {
+    in_namespace("argocd", async |namespace| {
+        let argo = ArgoCd::start(namespace).await?;
+        let database = json!([{"name": "db", "postgres": {"storage": "256Mi"}}]);
+        let manifest = with(fixture("one-service")?, "/spec/databases", database)?;
+        argo.deliver(&[&manifest], "Healthy").await?;
+        change_break_and_prune(&argo, namespace, manifest, "/spec/services/0").await
+    })
+    .await
+}
+
+#[tokio::test]
+#[ignore = "cargo xtask soak delivery"]
 async fn the_shop_is_synced_reports_a_broken_image_and_keeps_its_data_when_pruned() -> Result<()> {
     in_namespace("argocd-shop", async |namespace| {
         let argo = ArgoCd::start(namespace).await?;
-        let mut shop = document("examples/shop/app.yaml")?;
+        let shop = document("examples/shop/app.yaml")?;
         argo.deliver(&[&shop], "Healthy").await?;
-        let live = readiness(&namespace.api::<AppPlatform>().get("shop").await?)?;
-        ensure!(live.ready, "the shop is healthy too early: {live}");
         let product = create_product(namespace).await?;
-
-        for (is_server_side, replicas) in [(false, 1), (true, 3)] {
-            argo.set_server_side(is_server_side).await?;
-            shop = with(shop, "/spec/services/1/replicas", json!(replicas))?;
-            argo.deliver(&[&shop], "Healthy").await?;
-            let stored = namespace.api::<AppPlatform>().get("shop").await?.spec;
-            ensure!(
-                stored == serde_json::from_value(shop["spec"].clone())?,
-                "{stored:?}"
-            );
-            argo.stays_synced().await?;
-        }
-
-        let registry = EmptyRegistry::start(&namespace.cluster).await?;
-        let image = json!(registry.missing_image());
-        let broken = with(shop.clone(), "/spec/services/1/image", image)?;
-        argo.deliver(&[&broken], "Degraded").await?;
-        eventually(WAIT_MAX, "Argo CD shows the root cause", async || {
-            let cause = readiness(&namespace.api::<AppPlatform>().get("shop").await?)?;
-            let status = argo.refreshed().await?;
-            let shown = &status["resources"][0]["health"]["message"];
-            let is_shown = cause.reason == "ImagePullFailed" && *shown == cause.message;
-            ensure!(is_shown, "it shows {shown} for {cause}");
-            Ok(())
-        })
-        .await?;
-        argo.deliver(&[&shop], "Healthy").await?;
-
-        let claims = volume_claims(namespace).await?;
-        argo.deliver(&[], "Healthy").await?;
-        namespace.no_pod_is_left().await?;
-        let left = volume_claims(namespace).await?;
-        ensure!(
-            left == claims && left != BTreeSet::new(),
-            "{left:?} are left of {claims:?}"
-        );
+        change_break_and_prune(&argo, namespace, shop.clone(), "/spec/services/1").await?;
         argo.deliver(&[&shop], "Healthy").await?;
         let edge = namespace.edge_address("shop").await?;
         eventually(WAIT_MAX, "the product is still there", async || {
@@ -77,7 +52,7 @@ async fn the_shop_is_synced_reports_a_broken_image_and_keeps_its_data_when_prune
 }
 
 #[tokio::test]
-#[ignore = "needs Argo CD"]
+#[ignore = "cargo xtask soak delivery"]
 async fn a_sync_wave_waits_for_the_database() -> Result<()> {
     in_namespace("argocd-waves", async |namespace| {
         let argo = ArgoCd::start(namespace).await?;
@@ -120,7 +95,7 @@ async fn a_sync_wave_waits_for_the_database() -> Result<()> {
 }
 
 #[tokio::test]
-#[ignore = "needs Argo CD"]
+#[ignore = "cargo xtask soak delivery"]
 async fn actions_control_a_release_and_the_application_stays_synced() -> Result<()> {
     in_namespace("argocd-actions", async |namespace| {
         let argo = ArgoCd::start(namespace).await?;
@@ -157,6 +132,56 @@ async fn actions_control_a_release_and_the_application_stays_synced() -> Result<
         argo.stays_synced().await
     })
     .await
+}
+
+/// Changes a healthy application with both diff modes, breaks its image, and removes it from Git.
+/// `service` is the JSON pointer of one of its services.
+async fn change_break_and_prune(
+    argo: &ArgoCd<'_>,
+    namespace: &TestNamespace,
+    mut manifest: Value,
+    service: &str,
+) -> Result<()> {
+    let name = manifest["metadata"]["name"].as_str().unwrap_or_default();
+    let (name, platforms) = (name.to_owned(), namespace.api::<AppPlatform>());
+    let live = readiness(&platforms.get(&name).await?)?;
+    ensure!(live.ready, "it is healthy too early: {live}");
+    for (is_server_side, replicas) in [(false, 1), (true, 2)] {
+        argo.set_server_side(is_server_side).await?;
+        manifest = with(manifest, &format!("{service}/replicas"), json!(replicas))?;
+        argo.deliver(&[&manifest], "Healthy").await?;
+        let stored = platforms.get(&name).await?.spec;
+        ensure!(
+            stored == serde_json::from_value(manifest["spec"].clone())?,
+            "{stored:?}"
+        );
+        argo.stays_synced().await?;
+    }
+
+    let registry = EmptyRegistry::start(&namespace.cluster).await?;
+    let image = json!(registry.missing_image());
+    let broken = with(manifest.clone(), &format!("{service}/image"), image)?;
+    argo.deliver(&[&broken], "Degraded").await?;
+    eventually(WAIT_MAX, "Argo CD shows the root cause", async || {
+        let cause = readiness(&platforms.get(&name).await?)?;
+        let status = argo.refreshed().await?;
+        let shown = &status["resources"][0]["health"]["message"];
+        let is_shown = cause.reason == "ImagePullFailed" && *shown == cause.message;
+        ensure!(is_shown, "it shows {shown} for {cause}");
+        Ok(())
+    })
+    .await?;
+    argo.deliver(&[&manifest], "Healthy").await?;
+
+    let claims = volume_claims(namespace).await?;
+    argo.deliver(&[], "Healthy").await?;
+    namespace.no_pod_is_left().await?;
+    let left = volume_claims(namespace).await?;
+    ensure!(
+        left == claims && left != BTreeSet::new(),
+        "{left:?} are left of {claims:?}"
+    );
+    Ok(())
 }
 
 /// Runs an action, and checks that it only writes a command and that the operator executes it.

@@ -18,7 +18,6 @@ use super::{Scratch, prepared, repository, volume_claims};
 const TOFU_WITHIN: Duration = Duration::from_mins(15);
 
 #[tokio::test]
-#[ignore = "needs OpenTofu"]
 async fn an_application_from_variables_is_changed_restored_and_destroyed() -> Result<()> {
     in_namespace("tofu-variables", async |namespace| {
         let tofu = Tofu::example(namespace, "from-variables").await?;
@@ -44,7 +43,7 @@ async fn an_application_from_variables_is_changed_restored_and_destroyed() -> Re
 }
 
 #[tokio::test]
-#[ignore = "needs OpenTofu"]
+#[ignore = "cargo xtask soak delivery"]
 async fn the_shop_is_applied_from_its_file_and_destroyed() -> Result<()> {
     in_namespace("tofu-file", async |namespace| {
         let tofu = Tofu::example(namespace, "from-file").await?;
@@ -59,7 +58,7 @@ async fn the_shop_is_applied_from_its_file_and_destroyed() -> Result<()> {
 }
 
 #[tokio::test]
-#[ignore = "needs OpenTofu"]
+#[ignore = "cargo xtask soak delivery"]
 async fn mistakes_fail_with_their_cause_and_replace_no_application() -> Result<()> {
     in_namespace("tofu-mistakes", async |namespace| {
         let module = json!({
@@ -115,7 +114,7 @@ async fn mistakes_fail_with_their_cause_and_replace_no_application() -> Result<(
 
 /// The cluster's own operator keeps the definitions. This one only watches its empty namespace.
 #[tokio::test]
-#[ignore = "needs OpenTofu"]
+#[ignore = "cargo xtask soak delivery"]
 async fn the_operator_is_installed_follows_its_chart_and_is_removed() -> Result<()> {
     in_namespace("tofu-operator", async |namespace| {
         let get = [

@@ -307,7 +307,7 @@ fn spawn(namespace: &TestNamespace, scratch: &Scratch) -> Result<[Child; 3]> {
     repos
         .env(
             "PATH",
-            format!("{}:{}", scratch.0.display(), env::var("PATH")?),
+            format!("{}:{}", scratch.path("").display(), env::var("PATH")?),
         )
         .args([
             "--disable-tls",
