@@ -131,7 +131,7 @@ fn build(
             cluster::up(layout, progress)?;
             delivery::prepare_test(layout, progress)
         };
-        let (variables, _) = both(programs, || images::prepare(root, progress))?;
+        let (variables, ()) = both(programs, || images::prepare(root, progress))?;
         Ok(variables)
     })
 }

@@ -153,8 +153,8 @@ fn add_foreign_fields(components: &mut [Component], declared: &[Object], manager
         else {
             continue;
         };
-        let managed = object.metadata().managed_fields.as_deref();
-        for field in apply::applied_by_others(managed.unwrap_or_default(), manager) {
+        let entries = object.metadata().managed_fields.as_deref();
+        for field in apply::applied_by_others(entries.unwrap_or_default(), manager) {
             let paths = component.foreign_fields.entry(field.manager).or_default();
             paths.push(field.path);
         }

@@ -94,7 +94,7 @@ async fn edit(
     let user = User::new(namespace).await?;
     let mut sum = user.deliver(&manifest).await?;
     for (number, edit) in edits.take(soak_value(EDITS, count)?).enumerate() {
-        manifest = edit.make(manifest, number)?;
+        manifest = edit.make(&manifest, number)?;
         let effects = user.deliver(&manifest).await;
         let effects = effects.with_context(|| format!("edit {number}: {edit:?}"))?;
         println!("edit {number}: {edit:?}: {effects:?}");

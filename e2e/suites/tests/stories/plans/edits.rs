@@ -73,7 +73,7 @@ impl Edit {
         rounds.flatten()
     }
 
-    pub(super) fn make(self, manifest: Value, number: usize) -> Result<Value> {
+    pub(super) fn make(self, manifest: &Value, number: usize) -> Result<Value> {
         let set = |path: &str, value| with(manifest.clone(), &format!("/spec/{path}"), value);
         let stored = |path: &str| manifest["spec"].pointer(&format!("/{path}")).cloned();
         let toggle = |path: &str, one: Value, other: Value| {
