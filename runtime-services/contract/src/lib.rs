@@ -4,6 +4,7 @@
 //! This crate depends on no client library and not on Kubernetes.
 
 pub mod api;
+pub mod cache;
 pub mod queue;
 pub mod types;
 pub mod worker;

@@ -1,0 +1,243 @@
+//! The monitor link of each node: commands, heartbeats and invalidations.
+//!
+//! A heartbeat is `CLUSTER NODES`. Its reply confirms the slots of the node, and it follows the
+//! invalidations of all writes that were acknowledged before the heartbeat was sent.
+
+use std::{
+    net::SocketAddr,
+    time::{Duration, Instant},
+};
+
+use bytes::Bytes;
+
+use super::{
+    Backend,
+    link::{Link, LinkError, Purpose, Role},
+    refusal::is_busy,
+};
+use crate::{
+    id::Id,
+    resp::{self, Protocol, Value},
+    topology::{Node, Tracking, View},
+};
+
+/// Longest interval of heartbeats. It is also the delay in which a failover is noticed.
+const HEARTBEAT_INTERVAL_MAX: Duration = Duration::from_millis(250);
+/// Number of heartbeats within the maximum age, so that a late reply does not pause the near cache.
+const HEARTBEATS_PER_MAX_AGE: u32 = 4;
+/// Silence after which the links to a node without slots are closed. Its replica has taken over,
+/// and clients need not wait for the timeout of replies.
+const REPLACED_SILENCE: Duration = Duration::from_secs(2);
+
+impl Backend {
+    /// Follows the members of the cluster, sends heartbeats and enforces time limits.
+    pub(crate) fn tick(&mut self, seeds: &[SocketAddr]) {
+        let mut wanted = self.topology.members();
+        wanted.extend(seeds);
+        for address in &wanted {
+            self.topology.node_at(*address, self.now);
+        }
+        let nodes = self.topology.nodes.iter();
+        let nodes = nodes.map(|(id, node)| (*id, node.address, self.is_silent(node)));
+        for (id, address, is_silent) in nodes.collect::<Vec<_>>() {
+            if is_silent && !self.topology.owns_slots(id) {
+                let is_wanted = wanted.contains(&address);
+                self.close_where(&LinkError::Silent, |link| {
+                    link.node == id && (link.role != Role::Monitor || !is_wanted)
+                });
+                if !is_wanted {
+                    self.topology.nodes.remove(&id);
+                }
+            }
+            self.monitor(id);
+        }
+        let (now, limit) = (self.now, self.settings.reply_timeout);
+        self.close_where(&LinkError::Silent, |link| {
+            link.owes_reply() && now > link.heard + limit && !link.socket.is_readable
+        });
+        for link in self.links.values_mut() {
+            link.socket.shrink();
+        }
+    }
+
+    /// A pause of the proxy itself, in which it has sent no heartbeat, does not count.
+    fn is_silent(&self, node: &Node) -> bool {
+        let is_late = |since| self.now > since + REPLACED_SILENCE;
+        let monitor = node.monitor.and_then(|id| self.links.get(&id));
+        match monitor.filter(|link| link.is_greeted()) {
+            Some(link) => link.owes_reply() && is_late(link.heard),
+            None => is_late(node.confirmed),
+        }
+    }
+
+    fn close_where(&mut self, error: &LinkError, condition: impl Fn(&Link) -> bool) {
+        let links = self.links.iter().filter(|(_, link)| condition(link));
+        for id in links.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.close(id, error);
+        }
+    }
+
+    /// Connects, or sends a heartbeat if it is due.
+    fn monitor(&mut self, id: Id) {
+        let Some(node) = self.topology.nodes.get_mut(&id) else {
+            return;
+        };
+        let Some(monitor) = node.monitor else {
+            // `connect` logs a failure, and the next tick tries again.
+            let monitor = self.connect(id, Role::Monitor, Protocol::Resp3).ok();
+            if let Some(node) = self.topology.nodes.get_mut(&id) {
+                node.monitor = monitor;
+            }
+            return;
+        };
+        let link = self.links.get(&monitor);
+        let is_idle = link.is_some_and(|link| link.is_greeted() && link.pending.is_empty());
+        if is_idle && self.now >= node.next_heartbeat {
+            let interval = HEARTBEAT_INTERVAL_MAX.min(self.max_age / HEARTBEATS_PER_MAX_AGE);
+            node.next_heartbeat = self.now + interval;
+            self.send_heartbeat(monitor);
+        }
+    }
+
+    fn send_heartbeat(&mut self, link: Id) {
+        let request = if self.topology.is_standalone {
+            resp::strings(&["HELLO", "3"])
+        } else {
+            resp::strings(&["CLUSTER", "NODES"])
+        };
+        self.push(link, &[&request], 0, Purpose::Heartbeat(self.now));
+    }
+
+    pub(super) fn monitor_greeted(&mut self, link: Id, reply: &Bytes) -> Result<(), LinkError> {
+        let hello = Value::parse(reply).ok_or(LinkError::Unexpected)?;
+        let field = |name| hello.get(name).ok_or(LinkError::Unexpected);
+        let is_standalone = field("mode")?.text != "cluster";
+        // Requests on their way depend on the slots of their keys.
+        if self.version.is_some() && is_standalone != self.topology.is_standalone {
+            let text = "its setting cluster-enabled differs from that of the first server";
+            return Err(LinkError::Refused(text.to_owned()));
+        }
+        self.topology.is_standalone = is_standalone;
+        self.greeted_version = String::from_utf8_lossy(&field("version")?.text).into_owned();
+        self.push(link, &[&resp::strings(&["COMMAND"])], 0, Purpose::Commands);
+        self.send_heartbeat(link);
+        Ok(())
+    }
+
+    pub(super) fn commands_listed(&mut self, reply: &Bytes) -> Result<(), LinkError> {
+        refuse_error(reply)?;
+        let descriptions = Value::parse(reply).ok_or(LinkError::Unexpected)?;
+        self.commands
+            .learn(&descriptions)
+            .ok_or(LinkError::OldServer)?;
+        self.version = Some(self.greeted_version.clone());
+        Ok(())
+    }
+
+    pub(super) fn heartbeat_answered(
+        &mut self,
+        id: Id,
+        sent: Instant,
+        reply: &Bytes,
+    ) -> Result<(), LinkError> {
+        // The near cache pauses until the server answers heartbeats again.
+        if is_busy(reply) {
+            return Ok(());
+        }
+        refuse_error(reply)?;
+        let Some(node) = self.topology.nodes.get_mut(&id) else {
+            return Ok(());
+        };
+        let value = Value::parse(reply).ok_or(LinkError::Unexpected)?;
+        let view = match value.get("role") {
+            Some(role) if role.text == "master" => Some(View::standalone()),
+            Some(_) => Some(View::default()),
+            None => View::parse(&String::from_utf8_lossy(&value.text), node.address),
+        };
+        let view = view.ok_or(LinkError::Unexpected)?;
+        node.confirmed = sent;
+        if node.failure.take().is_some() {
+            tracing::info!(node = %node.address, "a node answers again");
+        }
+        let needs_tracking = view.has_slots() && node.tracking == Tracking::Off;
+        let monitor = node.monitor.filter(|_| needs_tracking);
+        if monitor.is_some() {
+            node.tracking = Tracking::Requested;
+        }
+        if node.view.as_ref() != Some(&view) || self.topology.is_outdated {
+            node.view = Some(view);
+            self.topology.update();
+        }
+        if let Some(monitor) = monitor {
+            self.request_tracking(monitor);
+        }
+        Ok(())
+    }
+
+    /// Broadcasts need no table on the server, and they also report keys that were read on other links.
+    fn request_tracking(&mut self, link: Id) {
+        let prefixes = self.near.prefixes();
+        if prefixes.is_empty() {
+            return;
+        }
+        let mut words = vec!["CLIENT", "TRACKING", "ON", "BCAST"];
+        let prefixes = prefixes.into_iter().filter(|prefix| !prefix.is_empty());
+        words.extend(prefixes.flat_map(|prefix| ["PREFIX", prefix]));
+        let request = resp::strings(&words);
+        self.push(link, &[&request], 0, Purpose::Tracking);
+    }
+
+    pub(super) fn tracking_answered(&mut self, id: Id, reply: &Bytes) {
+        let Some(node) = self.topology.nodes.get_mut(&id) else {
+            return;
+        };
+        match resp::error_text(reply) {
+            Some(_) if is_busy(reply) => {
+                node.tracking = Tracking::Off;
+            }
+            Some(error) => {
+                tracing::warn!(node = %node.address, error, "the keys of a node are not cached");
+            }
+            None => {
+                node.tracking = Tracking::On;
+                self.topology.update();
+            }
+        }
+    }
+
+    pub(super) fn invalidation(&mut self, id: Id, push: &Bytes) -> Result<(), LinkError> {
+        let push = Value::parse(push).ok_or(LinkError::Unexpected)?;
+        let ([kind, keys], Some(node)) = (&push.items[..], self.topology.nodes.get(&id)) else {
+            return Ok(());
+        };
+        if kind.text != "invalidate" {
+            return Ok(());
+        }
+        // A message without keys follows `FLUSHALL` and a full copy from a new primary.
+        if keys.items.is_empty() {
+            self.near.clear();
+        }
+        // A message that was delayed must not extend the time of stale answers.
+        let lease_end = node.confirmed.checked_add(self.max_age);
+        let since = lease_end.map_or(self.now, |end| end.min(self.now));
+        for key in &keys.items {
+            self.near.invalidate(&key.text, since);
+        }
+        self.metrics.invalidations.inc_by(keys.items.len() as u64);
+        Ok(())
+    }
+
+    /// Invalidations may be lost, so the slots of the node start a new generation.
+    pub(super) fn monitor_closed(&mut self, id: Id) {
+        if let Some(node) = self.topology.nodes.get_mut(&id) {
+            (node.monitor, node.tracking) = (None, Tracking::Off);
+            if node.view.take().is_some() {
+                self.topology.update();
+            }
+        }
+    }
+}
+
+fn refuse_error(reply: &[u8]) -> Result<(), LinkError> {
+    resp::error_text(reply).map_or(Ok(()), |text| Err(LinkError::Refused(text.to_owned())))
+}

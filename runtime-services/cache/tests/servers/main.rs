@@ -1,0 +1,10 @@
+//! The proxy in front of real servers. `cargo xtask test` runs these tests.
+
+#![allow(clippy::unwrap_used)]
+
+mod commands;
+mod connections;
+mod disruptions;
+mod near;
+#[path = "../support/mod.rs"]
+mod support;

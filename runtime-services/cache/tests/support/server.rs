@@ -1,0 +1,230 @@
+//! Servers and clusters. `ORLOP_TEST_CACHE_SERVER` names another program than `redis-server`.
+
+use std::{
+    fs,
+    net::{SocketAddr, TcpListener},
+    process::Command,
+    time::{Duration, Instant},
+};
+
+use super::{
+    PASSWORD,
+    connection::{Connection, words},
+    process::{Directory, Process},
+    until,
+};
+
+pub(crate) struct Server {
+    pub(crate) process: Process,
+    pub(crate) address: SocketAddr,
+    bus_port: u16,
+}
+
+/// A port below the range of outgoing connections, which could take it before the server does.
+pub(crate) fn free_port() -> u16 {
+    let mut ports = (0..1000).map(|_| 20_000 + rand::random::<u16>() % 10_000);
+    ports
+        .find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok())
+        .unwrap()
+}
+
+impl Server {
+    pub(crate) fn standalone() -> Self {
+        Self::start(false)
+    }
+
+    /// Tries other ports if another process has taken one.
+    pub(crate) fn start(is_cluster: bool) -> Self {
+        (0..10).find_map(|_| Self::try_start(is_cluster)).unwrap()
+    }
+
+    /// The user `app` has the permissions that a CacheTier gives to its clients.
+    fn try_start(is_cluster: bool) -> Option<Self> {
+        let (directory, port, bus_port) = (Directory::new(), free_port(), free_port());
+        let cluster = if is_cluster { "yes" } else { "no" };
+        let config = format!(
+            "port {port}\nbind 127.0.0.1\nsave \"\"\ncluster-enabled {cluster}\n\
+             cluster-port {bus_port}\ncluster-node-timeout 600000\n\
+             cluster-allow-replica-migration no\ncluster-require-full-coverage no\n\
+             repl-diskless-sync-delay 0\nenable-debug-command local\n\
+             requirepass {PASSWORD}\nmasterauth {PASSWORD}\n\
+             user app on >{PASSWORD} ~* &* +@all -@admin -@dangerous +info +cluster|nodes\n"
+        );
+        fs::write(directory.0.join("server.conf"), config).unwrap();
+        let program = std::env::var("ORLOP_TEST_CACHE_SERVER");
+        let mut command = Command::new(program.as_deref().unwrap_or("redis-server"));
+        let mut process = Process::start(command.arg("./server.conf"), directory);
+        until("the server starts or ends", || {
+            process.has_ended() || process.log().contains("Ready to accept connections")
+        });
+        if process.has_ended() {
+            println!("{}", process.log());
+            return None;
+        }
+        Some(Self {
+            process,
+            address: SocketAddr::from(([127, 0, 0, 1], port)),
+            bus_port,
+        })
+    }
+
+    /// Sends commands as the administrator.
+    pub(crate) fn ask(&self, commands: &str) -> String {
+        Connection::open(self.address).ask(commands)
+    }
+
+    #[track_caller]
+    pub(crate) fn run(&self, command: &str) {
+        assert_eq!(self.ask(command), "+OK", "{command}");
+    }
+
+    /// Number of executions of a command.
+    pub(crate) fn calls(&self, command: &str) -> u64 {
+        let (statistics, start) = (
+            self.ask("INFO commandstats"),
+            format!("cmdstat_{command}:calls="),
+        );
+        let line = statistics
+            .lines()
+            .find_map(|line| line.strip_prefix(&start));
+        line.map_or(0, |line| line.split(',').next().unwrap().parse().unwrap())
+    }
+
+    /// Closes the connections whose line in `CLIENT LIST` contains the text.
+    pub(crate) fn kill_clients(&self, text: &str) -> usize {
+        let list = self.ask("CLIENT LIST");
+        let lines = list.lines().filter(|line| line.contains(text));
+        let ids = lines.map(|line| line.split([' ', '=']).nth(1).unwrap());
+        ids.filter(|id| self.ask(&format!("CLIENT KILL ID {id}")) == ":1")
+            .count()
+    }
+
+    pub(crate) fn id(&self) -> String {
+        self.ask("CLUSTER MYID")
+    }
+
+    pub(crate) fn is_primary(&self) -> bool {
+        self.ask("INFO replication").contains("role:master")
+    }
+
+    /// Also makes a known node receive the present role and slots at once.
+    fn meet(&self, other: &Self) {
+        let (port, bus_port) = (other.address.port(), other.bus_port);
+        self.run(&format!("CLUSTER MEET 127.0.0.1 {port} {bus_port}"));
+    }
+}
+
+/// Three primaries, and further nodes without slots. The keys `{b}`, `{c}` and `{a}` are on the
+/// first, second and third node. No node suspects another one during a test.
+pub(crate) struct Cluster(pub(crate) Vec<Server>);
+
+impl Cluster {
+    pub(crate) fn start(further_nodes: usize) -> Self {
+        let cluster = Self(
+            (0..3 + further_nodes)
+                .map(|_| Server::start(true))
+                .collect(),
+        );
+        for (index, node) in cluster.0.iter().enumerate() {
+            node.run(&format!("CLUSTER SET-CONFIG-EPOCH {}", index + 1));
+        }
+        for (node, slots) in cluster
+            .0
+            .iter()
+            .zip(["0 5460", "5461 10922", "10923 16383"])
+        {
+            node.run(&format!("CLUSTER ADDSLOTSRANGE {slots}"));
+        }
+        let ids: Vec<_> = cluster.0.iter().map(Server::id).collect();
+        cluster.until_all("the cluster is formed", |node| {
+            let (info, nodes) = (node.ask("CLUSTER INFO"), node.ask("CLUSTER NODES"));
+            let is_served = info.contains("cluster_state:ok") && info.contains("slots_ok:16384");
+            is_served && ids.iter().all(|id| nodes.contains(id))
+        });
+        cluster
+    }
+
+    /// Waits until the condition is true for all nodes, and speeds up their gossip.
+    pub(crate) fn until_all(&self, what: &str, condition: impl Fn(&Server) -> bool) {
+        let mut met: Option<Instant> = None;
+        until(what, || {
+            let is_true = self.0.iter().all(&condition);
+            if !is_true && met.is_none_or(|met| met.elapsed() > Duration::from_millis(500)) {
+                for node in &self.0 {
+                    let others = self.0.iter().filter(|other| other.address != node.address);
+                    others.for_each(|other| node.meet(other));
+                }
+                met = Some(Instant::now());
+            }
+            is_true
+        });
+    }
+
+    pub(crate) fn replicate(&self, replica: usize, primary: usize) {
+        self.0[replica].run(&format!("CLUSTER REPLICATE {}", self.0[primary].id()));
+        self.until_replica(replica, primary);
+    }
+
+    pub(crate) fn until_replica(&self, replica: usize, primary: usize) {
+        let (id, role) = (
+            self.0[replica].id(),
+            format!("slave {}", self.0[primary].id()),
+        );
+        self.until_all("all nodes know the replica", |node| {
+            let nodes = node.ask("CLUSTER NODES");
+            nodes
+                .lines()
+                .any(|line| line.starts_with(&id) && line.contains(&role))
+        });
+        until("the replica follows", || {
+            self.0[replica]
+                .ask("INFO replication")
+                .contains("master_link_status:up")
+        });
+    }
+
+    /// Makes a replica the primary, in agreement with the old primary.
+    pub(crate) fn fail_over(&self, replica: usize, primary: usize) {
+        let mut asked: Option<Instant> = None;
+        until("the replica is a primary", || {
+            // A server gives a failover up after 5 s.
+            if asked.is_none_or(|asked| asked.elapsed() > Duration::from_secs(6)) {
+                println!("failover: {}", self.0[replica].ask("CLUSTER FAILOVER"));
+                asked = Some(Instant::now());
+            }
+            self.0[replica].is_primary()
+        });
+        self.until_replica(primary, replica);
+    }
+
+    /// Moves the slot of a key, one key after the other. `between` runs after each step.
+    pub(crate) fn move_slot(&self, key: &str, from: usize, to: usize, mut between: impl FnMut()) {
+        let (source, target) = (&self.0[from], &self.0[to]);
+        let slot = source
+            .ask(&format!("CLUSTER KEYSLOT {key}"))
+            .replace(':', "");
+        target.run(&format!("CLUSTER SETSLOT {slot} IMPORTING {}", source.id()));
+        source.run(&format!("CLUSTER SETSLOT {slot} MIGRATING {}", target.id()));
+        between();
+        let port = target.address.port();
+        while let [key] = words(&source.ask(&format!("CLUSTER GETKEYSINSLOT {slot} 1")))[..] {
+            source.run(&format!(
+                "MIGRATE 127.0.0.1 {port} {key} 0 90000 AUTH {PASSWORD}"
+            ));
+            between();
+        }
+        // The target takes a new epoch only if it does not know of a higher one.
+        let epoch = |node: &Server| {
+            let info = node.ask("CLUSTER INFO");
+            info.lines()
+                .find(|line| line.starts_with("cluster_current_epoch"))
+                .map(str::to_owned)
+        };
+        self.until_all("all nodes have one epoch", |node| {
+            epoch(node) == epoch(target)
+        });
+        let assign = format!("CLUSTER SETSLOT {slot} NODE {}", target.id());
+        target.run(&assign);
+        source.run(&assign);
+    }
+}

@@ -1,0 +1,141 @@
+//! Configuration of `orlop-cache`.
+
+use serde::{Deserialize, Serialize};
+
+use crate::worker::Millis;
+
+/// Path of the [`CacheConfig`], a JSON file.
+pub const CONFIG_PATH: &str = "/etc/orlop/cache/cache.json";
+
+/// Port on which the proxy serves clients.
+pub const PORT: u16 = 6379;
+
+/// Largest number of classes. A server compares each written key with each prefix.
+pub const CLASSES_MAX: usize = 64;
+
+/// Configuration of a proxy. Only `bindingPath` is required.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct CacheConfig {
+    /// Folder with the files of a binding: `nodes`, or `host` and `port`, and optionally `username`
+    /// and `password`. Clients authenticate with the same credentials.
+    pub binding_path: String,
+    /// Absent: every read goes to a server.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub near_cache: Option<NearCache>,
+    #[serde(default)]
+    pub limits: Limits,
+    #[serde(default)]
+    pub timeouts: Timeouts,
+}
+
+/// Replies that the proxy keeps in its memory.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct NearCache {
+    /// Size of all keys, requests and replies, with an estimate of their overhead.
+    pub max_bytes: usize,
+    /// Longest time for which a replaced value is returned after the write was acknowledged to a
+    /// client of a server or of another proxy. Default: 1 s.
+    #[serde(default = "default_max_age")]
+    pub max_age_millis: Millis,
+    /// A key belongs to the class with the longest matching prefix. Other keys are not cached.
+    pub classes: Vec<KeyClass>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warming: Option<Warming>,
+}
+
+fn default_max_age() -> Millis {
+    Millis(1000)
+}
+
+/// Keys with a common prefix.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct KeyClass {
+    /// The empty prefix matches all keys.
+    pub prefix: String,
+    /// Time after which an unchanged value is read again. 0 excludes the keys from the near cache.
+    pub ttl_millis: Millis,
+    /// Time for which an outdated reply is returned while the new one is read. It adds to
+    /// [`NearCache::max_age_millis`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stale_millis: Option<Millis>,
+}
+
+/// Repetition of the most frequent reads of the previous run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Warming {
+    /// File that the proxy reads at its start and writes at its end. It contains no values.
+    pub path: String,
+    /// Largest number of reads in the file.
+    pub reads: usize,
+    pub reads_per_second: u32,
+}
+
+/// Limits of clients and of their buffers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+pub struct Limits {
+    /// Number of connections of clients.
+    pub clients: usize,
+    /// Size of one request, transaction or reply, and of the replies that a client has not read.
+    pub client_bytes: usize,
+    /// Size of the buffers of all clients. Above it, the largest clients are disconnected.
+    pub total_bytes: usize,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self {
+            clients: 10_000,
+            client_bytes: 64 << 20,
+            total_bytes: 256 << 20,
+        }
+    }
+}
+
+/// Limits of waits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+pub struct Timeouts {
+    /// Time for which a server may be silent while it owes a reply.
+    pub reply_millis: Millis,
+    /// Time for which a command that no server has executed is sent again.
+    pub retry_millis: Millis,
+    /// Time for which a client may read none of its replies, or stay without authentication.
+    pub slow_client_millis: Millis,
+    /// Time after SIGTERM in which the proxy is not ready but still accepts clients.
+    pub drain_pause_millis: Millis,
+    /// Time after the pause in which the clients get their remaining replies.
+    pub drain_millis: Millis,
+}
+
+impl Default for Timeouts {
+    fn default() -> Self {
+        Self {
+            reply_millis: Millis(10_000),
+            retry_millis: Millis(15_000),
+            slow_client_millis: Millis(60_000),
+            drain_pause_millis: Millis(0),
+            drain_millis: Millis(10_000),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn absent_fields_have_defaults_and_unknown_fields_are_refused() {
+        let text = r#"{"bindingPath": "/binding", "limits": {"clients": 5}}"#;
+        let config: CacheConfig = serde_json::from_str(text).unwrap();
+        assert_eq!(config.limits.clients, 5);
+        assert_eq!(config.limits.client_bytes, Limits::default().client_bytes);
+        assert_eq!(config.near_cache, None);
+        let unknown = r#"{"bindingPath": "/binding", "limits": {"client": 5}}"#;
+        assert!(serde_json::from_str::<CacheConfig>(unknown).is_err());
+    }
+}
