@@ -1,6 +1,10 @@
 //! A connection to a node, and the replies that it owes.
 
-use std::{collections::VecDeque, io, mem, time::Instant};
+use std::{
+    collections::{HashSet, VecDeque},
+    io, mem,
+    time::Instant,
+};
 
 use bytes::{Bytes, BytesMut};
 use thiserror::Error;
@@ -51,6 +55,8 @@ pub(super) struct Link {
     pub(super) socket: Socket,
     pub(super) scanner: Scanner,
     pub(super) pending: VecDeque<Pending>,
+    /// Scripts that were loaded on this link.
+    pub(super) scripts: HashSet<Id>,
     /// Requests that wait for the reply to `HELLO`. `None` after that reply.
     held: Option<BytesMut>,
     /// Size of all requests so far, without `HELLO`.
@@ -75,6 +81,8 @@ pub(super) struct Pending {
 pub(super) enum Purpose {
     Call(Sent),
     Fill(Id),
+    /// `SCRIPT LOAD` of this script.
+    Load(Id),
     Commands,
     Tracking,
     Heartbeat(Instant),
@@ -107,6 +115,7 @@ impl Link {
             socket,
             scanner: Scanner::default(),
             pending: VecDeque::new(),
+            scripts: HashSet::new(),
             held: Some(BytesMut::new()),
             queued_bytes: 0,
             heard: now,

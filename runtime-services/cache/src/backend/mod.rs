@@ -7,10 +7,12 @@ mod link;
 mod monitor;
 mod receive;
 mod refusal;
+mod scripts;
 
 use std::{
     io, mem,
     net::SocketAddr,
+    rc::Rc,
     time::{Duration, Instant},
 };
 
@@ -19,6 +21,8 @@ pub(crate) use fill::NearRead;
 use link::{Link, LinkError, Purpose, Role, Sent};
 use mio::{Registry, Token, net::TcpStream};
 pub(crate) use refusal::Refusal;
+pub(crate) use scripts::Script;
+use scripts::{SCRIPTS_MAX, Scripts};
 
 use crate::{
     commands::Commands,
@@ -57,6 +61,8 @@ pub(crate) struct Call {
     pub(crate) preceding: usize,
     pub(crate) is_write: bool,
     pub(crate) written: Written,
+    /// Scripts that the requests name by their hash.
+    pub(crate) scripts: Vec<Rc<Script>>,
 }
 
 /// Link of a call.
@@ -95,6 +101,7 @@ pub(crate) struct Backend {
     pub(crate) commands: Commands,
     pub(crate) topology: Topology,
     pub(crate) near: NearCache,
+    pub(crate) scripts: Scripts,
     pub(crate) deliveries: Vec<Delivery>,
     /// Version of a server. `None` until the commands are known.
     pub(crate) version: Option<String>,
@@ -128,6 +135,7 @@ impl Backend {
             metrics,
             commands: Commands::local(),
             topology: Topology::new(),
+            scripts: Scripts::default(),
             deliveries: Vec::new(),
             version: None,
             now: Instant::now(),
@@ -167,6 +175,9 @@ impl Backend {
             }
             Channel::Watched(id) => id,
         };
+        for script in &call.scripts {
+            self.load(id, script);
+        }
         let purpose = Purpose::Call(Sent {
             ticket,
             slot,
@@ -218,6 +229,19 @@ impl Backend {
             if let Some(Err(error)) = written {
                 self.close(id, &error.into());
             }
+        }
+    }
+
+    /// Loads a script once on each link. A server that has restarted has new links.
+    fn load(&mut self, id: Id, script: &Script) {
+        let Some(link) = self.links.get_mut(&id) else {
+            return;
+        };
+        if link.scripts.len() > 2 * SCRIPTS_MAX {
+            link.scripts.clear();
+        }
+        if link.scripts.insert(script.id) {
+            self.push(id, &[&script.load], 0, Purpose::Load(script.id));
         }
     }
 
@@ -353,6 +377,7 @@ impl Backend {
                 Purpose::Call(sent) => self.finish(&sent, refused.clone()),
                 Purpose::Fill(fill) => self.finish_fill(fill, None, &refused),
                 Purpose::Commands
+                | Purpose::Load(_)
                 | Purpose::Tracking
                 | Purpose::Heartbeat(_)
                 | Purpose::Unwatch => (),

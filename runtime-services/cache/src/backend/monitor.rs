@@ -25,9 +25,9 @@ use crate::{
 const HEARTBEAT_INTERVAL_MAX: Duration = Duration::from_millis(250);
 /// Number of heartbeats within the maximum age, so that a late reply does not pause the near cache.
 const HEARTBEATS_PER_MAX_AGE: u32 = 4;
-/// Silence after which the links to a node without slots are closed. Its replica has taken over,
-/// and clients need not wait for the timeout of replies.
-const REPLACED_SILENCE: Duration = Duration::from_secs(2);
+/// The links to a silent node without slots are closed after this part of the timeout of replies.
+/// Its replica has taken over, and clients need not wait longer.
+const REPLACED_SHARE: u32 = 5;
 
 impl Backend {
     /// Follows the members of the cluster, sends heartbeats and enforces time limits.
@@ -62,7 +62,7 @@ impl Backend {
 
     /// A pause of the proxy itself, in which it has sent no heartbeat, does not count.
     fn is_silent(&self, node: &Node) -> bool {
-        let is_late = |since| self.now > since + REPLACED_SILENCE;
+        let is_late = |since| self.now > since + self.settings.reply_timeout / REPLACED_SHARE;
         let monitor = node.monitor.and_then(|id| self.links.get(&id));
         match monitor.filter(|link| link.is_greeted()) {
             Some(link) => link.owes_reply() && is_late(link.heard),

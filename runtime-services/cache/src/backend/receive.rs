@@ -85,6 +85,12 @@ impl Backend {
                         first.noted.get_or_insert(reply);
                     }
                 } else if let Some(pending) = link.pending.pop_front() {
+                    if let Purpose::Load(script) = pending.purpose
+                        && resp::is_error(&reply)
+                    {
+                        // The client gets `NOSCRIPT`, and the next use tries again.
+                        link.scripts.remove(&script);
+                    }
                     self.complete(node, pending, reply)?;
                 }
             }
@@ -160,7 +166,7 @@ impl Backend {
             Purpose::Heartbeat(sent) => self.heartbeat_answered(node, sent, &reply)?,
             // Without `UNWATCH`, the next transaction on the link would depend on old keys.
             Purpose::Unwatch if resp::is_error(&reply) => return Err(LinkError::Unexpected),
-            Purpose::Unwatch => (),
+            Purpose::Unwatch | Purpose::Load(_) => (),
         }
         Ok(())
     }

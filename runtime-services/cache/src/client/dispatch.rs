@@ -50,9 +50,12 @@ impl Client {
             }
             Kind::Subscription => self.subscription(request, backend),
             Kind::Split(combine) => self.split(request, &command, combine, backend),
-            Kind::AllPrimaries(combine) => self.on_shards(backend, |shards| {
-                Ok(split::to_all(request, &command, combine, shards))
-            }),
+            Kind::AllPrimaries(combine) => {
+                backend.scripts.note(request, &command);
+                self.on_shards(backend, |shards| {
+                    Ok(split::to_all(request, &command, combine, shards))
+                })
+            }
             Kind::Flush => self.on_shards(backend, |shards| {
                 Ok(split::to_all(request, &command, Combine::First, shards))
             }),
@@ -243,7 +246,7 @@ impl Client {
 }
 
 /// The call for the primary of the first key. The server refuses keys of other slots.
-fn call(request: &Request, command: &Command, backend: &Backend) -> Call {
+fn call(request: &Request, command: &Command, backend: &mut Backend) -> Call {
     let key = command.keys(request).next();
     let mut written = Written::Nothing;
     note_written(&mut written, request, command, backend);
@@ -252,6 +255,7 @@ fn call(request: &Request, command: &Command, backend: &Backend) -> Call {
         slot: key.map(|index| backend.topology.slot_of(request.argument(index))),
         is_write: command.is_write,
         written,
+        scripts: backend.scripts.note(request, command).into_iter().collect(),
         ..Call::default()
     }
 }

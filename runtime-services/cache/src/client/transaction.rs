@@ -3,7 +3,7 @@
 //! The proxy collects a transaction and sends it as a whole at `EXEC`. Only a transaction after
 //! `WATCH` needs a connection of its own.
 
-use std::mem;
+use std::{mem, rc::Rc};
 
 use bytes::BytesMut;
 
@@ -12,7 +12,7 @@ use super::{
     dispatch::{Step, note_written},
 };
 use crate::{
-    backend::{Backend, Call, Channel},
+    backend::{Backend, Call, Channel, Script},
     commands::{Command, Kind, Local},
     id::Id,
     near::Written,
@@ -29,6 +29,7 @@ pub(super) struct Transaction {
     commands: usize,
     slot: Option<u16>,
     written: Written,
+    scripts: Vec<Rc<Script>>,
     has_failed: bool,
 }
 
@@ -59,6 +60,7 @@ impl Client {
             commands: 0,
             slot: self.watch.map(|watch| watch.slot),
             written: Written::Nothing,
+            scripts: Vec::new(),
             has_failed: false,
         });
         self.answer(&resp::OK)
@@ -105,7 +107,7 @@ impl Client {
         &mut self,
         request: &Request,
         command: &Command,
-        backend: &Backend,
+        backend: &mut Backend,
     ) -> Result<(), &'static str> {
         let Some(transaction) = self.transaction.as_mut().filter(|t| !t.has_failed) else {
             return Ok(());
@@ -121,6 +123,9 @@ impl Client {
         }
         transaction.frames.extend_from_slice(&request.frame);
         transaction.commands += 1;
+        transaction
+            .scripts
+            .extend(backend.scripts.note(request, command));
         note_written(&mut transaction.written, request, command, backend);
         Ok(())
     }
@@ -142,6 +147,7 @@ impl Client {
             preceding: 1 + transaction.commands,
             is_write: true,
             written: transaction.written,
+            scripts: transaction.scripts,
         };
         let Some(watch) = self.watch else {
             return self.send(call, backend);

@@ -60,6 +60,27 @@ pub(crate) enum Local {
     Watch,
 }
 
+/// Relation of a command to the scripts of a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ScriptUse {
+    /// The argument at this position is a script.
+    Text(usize),
+    Hash,
+    Flush,
+}
+
+impl ScriptUse {
+    pub(super) fn of(name: &[u8]) -> Option<Self> {
+        match name {
+            b"eval" | b"eval_ro" => Some(Self::Text(1)),
+            b"script|load" => Some(Self::Text(2)),
+            b"evalsha" | b"evalsha_ro" => Some(Self::Hash),
+            b"script|flush" => Some(Self::Flush),
+            _ => None,
+        }
+    }
+}
+
 /// Names with their arity.
 pub(super) const LOCAL: [(&str, Local, isize); 19] = [
     ("asking", Local::Cluster, 1),

@@ -7,7 +7,7 @@ mod kind;
 use std::{collections::HashMap, rc::Rc};
 
 use keys::KeySpec;
-pub(crate) use kind::{Combine, Kind, Local};
+pub(crate) use kind::{Combine, Kind, Local, ScriptUse};
 
 use crate::resp::{Request, Value};
 
@@ -19,6 +19,7 @@ pub(crate) struct Command {
     pub(crate) kind: Kind,
     /// Whether it may change anything. Such a command is never repeated if its result is unknown.
     pub(crate) is_write: bool,
+    pub(crate) script_use: Option<ScriptUse>,
     /// Number of arguments with the name. A negative number is a minimum.
     arity: isize,
     has_subcommands: bool,
@@ -37,6 +38,7 @@ impl Commands {
             let command = Command {
                 kind: Kind::Local(local),
                 is_write: false,
+                script_use: None,
                 arity,
                 has_subcommands: false,
                 key_specs: Vec::new(),
@@ -65,6 +67,7 @@ impl Commands {
             let command = Command {
                 kind,
                 is_write: !flags.contains("readonly") && kind != Kind::AnyNode(false),
+                script_use: ScriptUse::of(&name),
                 arity: arity.number()?,
                 has_subcommands: !subcommands.items.is_empty(),
                 has_hidden_keys: specs.len() < key_specs.items.len(),

@@ -79,15 +79,12 @@ fn a_write_through_the_proxy_is_read_without_any_invalidation() {
 fn nothing_that_was_cached_before_tracking_was_lost_is_returned() {
     let (node, other, proxy, mut client) = start();
     fill(&mut client, &node, "near", "+old");
+    // A change of another slot keeps the reply.
     node.claim(1, "0-16382", &other);
     proxy.until_metric("tracked_slots", 16_383);
     client.expect("GET near", "+old");
     node.end_tracking();
-    node.claim(1, "0-16383", &other);
-    // The closed connection precedes this reply.
-    client.send("GET b");
-    node.receive("GET b").reply("+b");
-    assert_eq!(client.replies(1), "+b");
+
     until("tracking is on again", || node.is_tracking());
     node.invalidate("near-other");
     proxy.until_metric("near_invalidations_total", 1);

@@ -35,12 +35,13 @@ fn a_later_command_does_not_overtake_one_that_is_redirected() {
     let (first, second, proxy, mut client) = start();
     client.send("INCR a");
     let early = first.receive("INCR a");
-    second.claim(2, "15495 [15495-<-a]", &first);
+    second.claim(2, "15495", &first);
     first.claim(1, "0-15494 15497-16383", &second);
     proxy.until_metric("served_slots", 16_383);
     client.send("GET a");
-    // The reply to another client proves that the proxy has read the request.
-    proxy.connect().expect("PING", "+PONG");
+    let mut other = proxy.connect();
+    // The proxy has read the request before it answers a later one of another client.
+    other.expect("PING", "+PONG");
     early.reply(&format!("-MOVED 15495 {}", second.address));
     second.receive("INCR a").reply(":1");
     second.receive("GET a").reply("+1");
@@ -139,18 +140,16 @@ fn a_redirected_transaction_is_repeated_as_a_whole() {
 
 #[test]
 fn a_transaction_is_aborted_if_its_watch_is_lost_or_its_slot_has_moved() {
-    let (first, second, _proxy, mut client) = start();
+    let (first, second, proxy, mut client) = start();
     for is_lost in [true, false] {
         client.send("WATCH a");
         let watch = first.receive("WATCH a");
         watch.reply("+OK");
         assert_eq!(client.replies(1), "+OK");
         if is_lost {
+            proxy.until_metric("server_connections", 3);
             watch.close();
-            // The closed connection precedes the reply on the shared one.
-            client.send("GET b");
-            first.receive("GET b").reply("+b");
-            assert_eq!(client.replies(1), "+b");
+            proxy.until_metric("server_connections", 2);
         }
         client.send("MULTI;INCR a;EXEC");
         if !is_lost {

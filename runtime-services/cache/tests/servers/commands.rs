@@ -6,7 +6,7 @@ use redis::TypedCommands as _;
 use serde_json::json;
 
 use crate::support::{
-    DEADLINE, PASSWORD,
+    DEADLINE,
     connection::{Connection, words},
     proxy::{LONG_MILLIS, Proxy, near_cache},
     server::{Cluster, Server},
@@ -30,6 +30,8 @@ EVAL return·redis.call('incr',KEYS[1]) 1 near{a};EVAL return·{1,false,'x'} 0;E
 GET near{a};SCRIPT LOAD return·1;SCRIPT EXISTS e0e1f9fabfc9d4800c877a703b823ac0578ff8db 00
 EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 a;EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 c
 EVAL redis.call('incr',KEYS[1])·return·redis.error_reply('TRYAGAIN·later') 1 once;GET once
+SCRIPT FLUSH;EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 a;EVAL return·1 1 b
+EVALSHA E0E1F9FABFC9D4800C877A703B823AC0578FF8DB 1 a;MULTI;EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 c;EXEC
 MULTI;INCR near{a};GET near{a};PING;LPOP near{a};EXEC;GET near{a};MULTI;EXEC
 MULTI;MULTI;WATCH a;SET a 2;DISCARD;MULTI;SET a 3;GET;EXEC;GET a;MULTI;BLPOP {a}none 0;EXEC
 WATCH a;GET a;MULTI;SET a 4;EXEC;WATCH a {a}2;SET a 5;MULTI;SET a 6;EXEC;GET a
@@ -174,10 +176,7 @@ fn a_dead_shard_fails_only_its_own_keys(mut cluster: Cluster) {
 
 fn redis_rs_works(proxy: &Proxy) {
     for protocol in ["resp2", "resp3"] {
-        let url = format!(
-            "redis://app:{PASSWORD}@{}/0?protocol={protocol}",
-            proxy.address
-        );
+        let url = format!("{}?protocol={protocol}", proxy.url());
         let client = redis::Client::open(url).unwrap();
         let mut connection = client.get_connection_with_timeout(DEADLINE).unwrap();
         connection.set_read_timeout(Some(DEADLINE)).unwrap();

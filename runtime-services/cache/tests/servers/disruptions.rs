@@ -7,6 +7,7 @@ use std::{
 };
 
 use crate::support::{
+    StopOnDrop,
     history::{Event, largest_age},
     number,
     proxy::{LONG_MILLIS, Proxy, near_cache},
@@ -17,15 +18,6 @@ use crate::support::{
 const MAX_AGE_MILLIS: u64 = 100;
 /// The first three keys are in the slot that moves.
 const KEYS: [&str; 5] = ["near{b}1", "near{b}2", "{b}3", "near{c}", "near{a}"];
-
-/// Stops the threads of a test, also after a failed assertion.
-struct StopOnDrop<'a>(&'a AtomicBool);
-
-impl Drop for StopOnDrop<'_> {
-    fn drop(&mut self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
-}
 
 #[test]
 #[ignore = "needs redis-server"]
@@ -151,7 +143,9 @@ fn commands_wait_for_the_replica_of_a_hung_primary() {
     cluster.replicate(3, 0);
     let (primary, replica) = (&cluster.0[0], &cluster.0[3]);
     // The only node in the binding is the one that hangs.
-    let proxy = Proxy::start(primary.address, near_cache(LONG_MILLIS));
+    let mut config = near_cache(LONG_MILLIS);
+    config["timeouts"]["replyMillis"] = 10_000.into();
+    let proxy = Proxy::start(primary.address, config);
     let [mut reader, mut writer, mut blocked] = [(); 3].map(|()| proxy.connect());
     writer.expect("MSET b 1 near{b} old a 2", "+OK");
     until("the replica has the keys", || replica.ask("DBSIZE") == ":2");

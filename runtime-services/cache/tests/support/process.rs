@@ -42,15 +42,15 @@ pub(crate) struct Process {
 impl Process {
     /// Starts a command in the directory, with its output in a file there.
     pub(crate) fn start(command: &mut Command, directory: Directory) -> Self {
-        let log = fs::File::create(directory.0.join("log")).unwrap();
-        let child = command
-            .current_dir(&directory.0)
-            .stdin(Stdio::null())
-            .stdout(log.try_clone().unwrap())
-            .stderr(log)
-            .spawn();
-        let child = child.unwrap_or_else(|error| panic!("failed to start {command:?}: {error}"));
+        let child = spawn(command, &directory);
         Self { child, directory }
+    }
+
+    /// Kills the process, and starts a command in the same directory.
+    pub(crate) fn replace(&mut self, command: &mut Command) {
+        self.child.kill().unwrap();
+        self.child.wait().unwrap();
+        self.child = spawn(command, &self.directory);
     }
 
     pub(crate) fn id(&self) -> u32 {
@@ -76,6 +76,17 @@ impl Process {
         until("the process ends", || self.has_ended());
         self.child.wait().unwrap()
     }
+}
+
+fn spawn(command: &mut Command, directory: &Directory) -> Child {
+    let log = fs::File::create(directory.0.join("log")).unwrap();
+    let child = command
+        .current_dir(&directory.0)
+        .stdin(Stdio::null())
+        .stdout(log.try_clone().unwrap())
+        .stderr(log)
+        .spawn();
+    child.unwrap_or_else(|error| panic!("failed to start {command:?}: {error}"))
 }
 
 impl Drop for Process {

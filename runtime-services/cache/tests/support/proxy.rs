@@ -5,7 +5,7 @@ use std::{fs, io::Read as _, net::SocketAddr, process::Command};
 use serde_json::{Value, json};
 
 use super::{
-    DEADLINE, PASSWORD,
+    PASSWORD,
     connection::Connection,
     process::{Directory, Process},
     until,
@@ -135,16 +135,21 @@ impl Proxy {
     }
 
     fn get(&self, path: &str) -> String {
-        let connection = Connection::anonymous(self.http_address);
-        connection
-            .stream()
-            .set_read_timeout(Some(DEADLINE))
-            .unwrap();
-        connection.write(&format!(
-            "GET {path} HTTP/1.1\r\nhost: proxy\r\nconnection: close\r\n\r\n"
-        ));
-        let mut response = String::new();
-        connection.stream().read_to_string(&mut response).unwrap();
-        response
+        http_get(self.http_address, path, "")
     }
+
+    pub(crate) fn url(&self) -> String {
+        format!("redis://app:{PASSWORD}@{}/0", self.address)
+    }
+}
+
+/// The whole response. Each further header ends with a line break.
+pub(crate) fn http_get(address: SocketAddr, path: &str, headers: &str) -> String {
+    let connection = Connection::anonymous(address);
+    connection.write(&format!(
+        "GET {path} HTTP/1.1\r\nhost: test\r\nconnection: close\r\n{headers}\r\n"
+    ));
+    let mut response = String::new();
+    connection.stream().read_to_string(&mut response).unwrap();
+    response
 }

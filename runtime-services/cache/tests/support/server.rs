@@ -1,6 +1,7 @@
 //! Servers and clusters. `ORLOP_TEST_CACHE_SERVER` names another program than `redis-server`.
 
 use std::{
+    collections::BTreeSet,
     fs,
     net::{SocketAddr, TcpListener},
     process::Command,
@@ -14,6 +15,8 @@ use super::{
     until,
 };
 
+const READY: &str = "Ready to accept connections";
+
 pub(crate) struct Server {
     pub(crate) process: Process,
     pub(crate) address: SocketAddr,
@@ -26,6 +29,13 @@ pub(crate) fn free_port() -> u16 {
     ports
         .find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok())
         .unwrap()
+}
+
+fn command() -> Command {
+    let program = std::env::var("ORLOP_TEST_CACHE_SERVER");
+    let mut command = Command::new(program.as_deref().unwrap_or("redis-server"));
+    command.arg("./server.conf");
+    command
 }
 
 impl Server {
@@ -51,11 +61,9 @@ impl Server {
              user app on >{PASSWORD} ~* &* +@all -@admin -@dangerous +info +cluster|nodes\n"
         );
         fs::write(directory.0.join("server.conf"), config).unwrap();
-        let program = std::env::var("ORLOP_TEST_CACHE_SERVER");
-        let mut command = Command::new(program.as_deref().unwrap_or("redis-server"));
-        let mut process = Process::start(command.arg("./server.conf"), directory);
+        let mut process = Process::start(&mut command(), directory);
         until("the server starts or ends", || {
-            process.has_ended() || process.log().contains("Ready to accept connections")
+            process.has_ended() || process.log().contains(READY)
         });
         if process.has_ended() {
             println!("{}", process.log());
@@ -68,6 +76,12 @@ impl Server {
         })
     }
 
+    /// Kills the server and starts it with its place in the cluster.
+    pub(crate) fn restart(&mut self) {
+        self.process.replace(&mut command());
+        until("the server starts", || self.process.log().contains(READY));
+    }
+
     /// Sends commands as the administrator.
     pub(crate) fn ask(&self, commands: &str) -> String {
         Connection::open(self.address).ask(commands)
@@ -78,16 +92,21 @@ impl Server {
         assert_eq!(self.ask(command), "+OK", "{command}");
     }
 
+    /// Value of a line `name:value` in the reply to a command.
+    fn field(&self, command: &str, name: &str) -> Option<String> {
+        let reply = self.ask(command);
+        let mut fields = reply.lines().filter_map(|line| line.split_once(':'));
+        fields
+            .find(|(other, _)| *other == name)
+            .map(|(_, value)| value.to_owned())
+    }
+
     /// Number of executions of a command.
     pub(crate) fn calls(&self, command: &str) -> u64 {
-        let (statistics, start) = (
-            self.ask("INFO commandstats"),
-            format!("cmdstat_{command}:calls="),
-        );
-        let line = statistics
-            .lines()
-            .find_map(|line| line.strip_prefix(&start));
-        line.map_or(0, |line| line.split(',').next().unwrap().parse().unwrap())
+        let line = self.field("INFO commandstats", &format!("cmdstat_{command}"));
+        line.map_or(0, |line| {
+            line.split([',', '=']).nth(1).unwrap().parse().unwrap()
+        })
     }
 
     /// Closes the connections whose line in `CLIENT LIST` contains the text.
@@ -183,23 +202,40 @@ impl Cluster {
         });
     }
 
-    /// Makes a replica the primary, in agreement with the old primary.
+    /// Makes a replica the primary without a loss of writes. These are the steps of
+    /// `CLUSTER FAILOVER` without its election, whose time limits a busy machine can exceed.
     pub(crate) fn fail_over(&self, replica: usize, primary: usize) {
-        let mut asked: Option<Instant> = None;
-        until("the replica is a primary", || {
-            // A server gives a failover up after 5 s.
-            if asked.is_none_or(|asked| asked.elapsed() > Duration::from_secs(6)) {
-                println!("failover: {}", self.0[replica].ask("CLUSTER FAILOVER"));
-                asked = Some(Instant::now());
-            }
-            self.0[replica].is_primary()
-        });
+        let (new, old) = (&self.0[replica], &self.0[primary]);
+        self.until_agreed();
+        old.run("CLIENT PAUSE 600000 WRITE");
+        let offset = |node: &Server| node.field("INFO replication", "master_repl_offset");
+        until("the replica has all writes", || offset(new) == offset(old));
+        new.run("CLUSTER FAILOVER TAKEOVER");
+        self.until_all("the primary has given up its slots", |_| !old.is_primary());
+        old.run("CLIENT UNPAUSE");
         self.until_replica(primary, replica);
+    }
+
+    /// A node that takes slots needs an epoch above all others.
+    fn until_agreed(&self) {
+        let state = |node: &Server| {
+            let nodes = node.ask("CLUSTER NODES");
+            let primaries = nodes.lines().filter(|line| line.contains("master"));
+            let claims = primaries.map(|line| {
+                let fields = line.split(' ').filter(|field| !field.starts_with('['));
+                let fields: Vec<_> = fields.collect();
+                format!("{} {} {:?}", fields[0], fields[6], &fields[8..])
+            });
+            let claims: BTreeSet<_> = claims.filter(|claim| !claim.ends_with("[]")).collect();
+            (node.field("CLUSTER INFO", "cluster_current_epoch"), claims)
+        };
+        self.until_all("all nodes agree", |node| state(node) == state(&self.0[0]));
     }
 
     /// Moves the slot of a key, one key after the other. `between` runs after each step.
     pub(crate) fn move_slot(&self, key: &str, from: usize, to: usize, mut between: impl FnMut()) {
         let (source, target) = (&self.0[from], &self.0[to]);
+        self.until_agreed();
         let slot = source
             .ask(&format!("CLUSTER KEYSLOT {key}"))
             .replace(':', "");
@@ -213,16 +249,7 @@ impl Cluster {
             ));
             between();
         }
-        // The target takes a new epoch only if it does not know of a higher one.
-        let epoch = |node: &Server| {
-            let info = node.ask("CLUSTER INFO");
-            info.lines()
-                .find(|line| line.starts_with("cluster_current_epoch"))
-                .map(str::to_owned)
-        };
-        self.until_all("all nodes have one epoch", |node| {
-            epoch(node) == epoch(target)
-        });
+        self.until_agreed();
         let assign = format!("CLUSTER SETSLOT {slot} NODE {}", target.id());
         target.run(&assign);
         source.run(&assign);
