@@ -33,7 +33,7 @@ EVAL redis.call('incr',KEYS[1])·return·redis.error_reply('TRYAGAIN·later') 1 
 SCRIPT FLUSH;EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 a;EVAL return·1 1 b
 EVALSHA E0E1F9FABFC9D4800C877A703B823AC0578FF8DB 1 a;MULTI;EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 c;EXEC
 MULTI;INCR near{a};GET near{a};PING;LPOP near{a};EXEC;GET near{a};MULTI;EXEC
-MULTI;MULTI;WATCH a;SET a 2;DISCARD;MULTI;SET a 3;GET;EXEC;GET a;MULTI;BLPOP {a}none 0;EXEC
+MULTI;SET a 2;DISCARD;MULTI;SET a 3;GET;EXEC;GET a;MULTI;BLPOP {a}none 0;EXEC
 WATCH a;GET a;MULTI;SET a 4;EXEC;WATCH a {a}2;SET a 5;MULTI;SET a 6;EXEC;GET a
 WATCH a;UNWATCH;SET a 7;WATCH {a}2;MULTI;SET a 8;EXEC;PUBLISH nobody m";
 
@@ -78,6 +78,9 @@ fn keys_of_several_slots_are_refused_where_atomicity_is_promised(proxy: &Proxy) 
         "WATCH a b;MULTI;DEL a;EXEC",
         &format!("{cross};+OK;+QUEUED;*-1"),
     );
+    // Valkey 9 has other texts for these errors.
+    let nested = "-ERR MULTI calls can not be nested;-ERR WATCH inside MULTI is not allowed";
+    client.expect("MULTI;MULTI;WATCH a;EXEC", &format!("+OK;{nested};*[]"));
     client.expect("MGET a b", "*[1 2]");
     for command in ["MONITOR", "WAIT 1 0", "SSUBSCRIBE a", "SCRIPT DEBUG YES"] {
         assert!(

@@ -6,6 +6,7 @@ import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.protocol.ProtocolVersion;
 import io.lettuce.core.pubsub.RedisPubSubAdapter;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -28,8 +29,9 @@ public class Check {
     for (int read = 0; read < 20; read++) {
       equal(commands.get("near-a"), "1");
     }
-    var found = ScanIterator.scan(commands, ScanArgs.Builder.matches("near-?")).stream();
-    equal(found.sorted().toList(), "[near-a, near-b, near-c]");
+    var found = new TreeSet<String>();
+    ScanIterator.scan(commands, ScanArgs.Builder.matches("near-?")).forEachRemaining(found::add);
+    equal(found, "[near-a, near-b, near-c]");
     commands.hset("hash", "field", "value");
     equal(commands.hgetall("hash"), "{field=value}");
 
