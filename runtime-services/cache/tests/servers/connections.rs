@@ -180,15 +180,16 @@ fn a_drain_closes_idle_clients_and_completes_commands_and_transactions() {
 fn a_bulk_load_is_not_read_faster_than_the_server_answers() {
     let server = Server::standalone();
     let proxy = Proxy::start(server.address, json!({}));
-    let (mut client, count) = (proxy.connect(), 30_000);
-    let input = encode(&format!("SET a {}", "x".repeat(100))).repeat(count);
+    let (mut client, count) = (proxy.connect(), 500);
+    // `DBSIZE` waits for all earlier replies, which makes the server the slower side.
+    let input = encode(&format!("SET a {};DBSIZE", "x".repeat(8000))).repeat(count);
     let writer = Connection::new(client.stream().try_clone().unwrap());
     thread::scope(|scope| {
         scope.spawn(|| writer.write(&input));
         for answered in 0..count {
-            assert_eq!(client.replies(1), "+OK");
+            assert_eq!(client.replies(2), "+OK;:1");
             // All replies together fit the buffers of the socket, so the output is never stuck.
-            if answered % 1000 == 0 {
+            if answered % 50 == 0 {
                 assert!(proxy.metric("buffer_bytes") < 1 << 20);
             }
         }
