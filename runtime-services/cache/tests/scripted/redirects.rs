@@ -17,6 +17,13 @@ fn start() -> (Node, Node, Proxy, Connection) {
     (first, second, proxy, client)
 }
 
+/// Moves the slot of `a`. One more slot stays unclaimed, which shows when the proxy knows both claims.
+fn move_slot(from: &Node, to: &Node, proxy: &Proxy) {
+    to.claim(2, "15495", from);
+    from.claim(1, "0-15494 15497-16383", to);
+    proxy.until_metric("served_slots", 16_383);
+}
+
 #[test]
 fn replies_of_two_nodes_keep_the_order_of_the_requests() {
     let (first, second) = pair();
@@ -35,9 +42,7 @@ fn a_later_command_does_not_overtake_one_that_is_redirected() {
     let (first, second, proxy, mut client) = start();
     client.send("INCR a");
     let early = first.receive("INCR a");
-    second.claim(2, "15495", &first);
-    first.claim(1, "0-15494 15497-16383", &second);
-    proxy.until_metric("served_slots", 16_383);
+    move_slot(&first, &second, &proxy);
     client.send("GET a");
     let mut other = proxy.connect();
     // The proxy has read the request before it answers a later one of another client.
@@ -197,12 +202,12 @@ fn a_proxy_without_servers_is_not_ready_and_waits_for_them() {
 /// A version of Valkey has sent two redirects to a blocked client: valkey-io/valkey#2734.
 #[test]
 fn a_reply_without_a_request_ends_its_connection_and_reaches_no_client() {
-    let (first, second, _proxy, mut client) = start();
+    let (first, second, proxy, mut client) = start();
     client.send("BLPOP a 0;BLPOP b 0");
     let moved = format!("-MOVED 15495 {}", second.address);
-    first
-        .receive("BLPOP a 0")
-        .reply(&format!("{moved};{moved}"));
+    let blocked = first.receive("BLPOP a 0");
+    move_slot(&first, &second, &proxy);
+    blocked.reply(&format!("{moved};{moved}"));
     second.receive("BLPOP a 0").reply("+a");
     first.receive("BLPOP b 0").reply("+b");
     assert_eq!(client.replies(2), "+a;+b");
