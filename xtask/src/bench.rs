@@ -24,6 +24,10 @@ pub(crate) const VERB: Verb = Verb {
         usage: "<NAME> [--publish] [-- OPTION...]",
         arguments: &[
             (
+                "cache",
+                "The cache proxy beside nutcracker, on loopback; takes no options",
+            ),
+            (
                 "edge",
                 "Requests through the edge, beside a plain nginx, and releases under load",
             ),
@@ -41,7 +45,12 @@ pub(crate) const VERB: Verb = Verb {
             ),
         ],
     }),
-    run: |parser| Ok(run(&parse(parser)?)?),
+    run: |mut parser| {
+        if parser.raw_args()?.as_slice() == ["cache"] {
+            return Ok(crate::cache::bench()?);
+        }
+        Ok(run(&parse(parser)?)?)
+    },
 };
 
 /// A benchmark, and how the other tools are built. The result are arguments of the benchmark.

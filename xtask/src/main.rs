@@ -3,6 +3,7 @@
 mod arguments;
 mod bench;
 mod build_images;
+mod cache;
 mod cargo;
 mod cluster;
 mod command;

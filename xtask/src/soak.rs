@@ -24,6 +24,10 @@ pub(crate) const VERB: Verb = Verb {
         usage: "<NAME>",
         arguments: &[
             (
+                "cache",
+                "The cache proxy with client libraries and a long history",
+            ),
+            (
                 "complete",
                 "Every edited field, deleted object and manifest, and ten minutes at rest",
             ),
@@ -63,7 +67,10 @@ pub(crate) const VERB: Verb = Verb {
             ),
         ],
     }),
-    run: |parser| Ok(run(choose(&only_word(parser, "NAME")?, &SOAKS)?)?),
+    run: |parser| match only_word(parser, "NAME")? {
+        name if name == "cache" => Ok(crate::cache::soak()?),
+        name => Ok(run(choose(&name, &SOAKS)?)?),
+    },
 };
 
 /// Tests with the variables that make them long.

@@ -10,9 +10,19 @@ use crate::{cargo, command};
 const LIMIT: Duration = Duration::from_mins(1);
 
 /// Crates of the workspace, each with those that it must not depend on, directly or indirectly.
-const BOUNDARIES: [(&str, &[&str]); 7] = [
+const BOUNDARIES: [(&str, &[&str]); 8] = [
     (
         "orlop-api",
+        &[
+            "kube",
+            "kube-core",
+            "k8s-openapi",
+            "orlop-crds",
+            "orlop-plan",
+        ],
+    ),
+    (
+        "orlop-cache",
         &[
             "kube",
             "kube-core",
