@@ -28,7 +28,7 @@ jobs:
       with:
         go-version-file: e2e/cluster/go.mod
         cache-dependency-path: e2e/**/go.sum
-    # It installs OpenTofu.
+    # The tests install OpenTofu with micromamba.
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none

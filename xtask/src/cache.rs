@@ -4,11 +4,10 @@ use std::time::Duration;
 
 use anyhow::Result;
 
-use crate::cluster::packages::{self, Package};
+use crate::cluster::packages::{self, Package, REDIS};
 use crate::progress::Progress;
 use crate::{cargo, command, workspace};
 
-const REDIS: Package = ("redis-server", "/usr/bin/redis-server");
 const NUTCRACKER: Package = ("nutcracker", "/usr/sbin/nutcracker");
 /// Each takes some minutes on two idle cores, with the compilation.
 const LIMIT: Duration = Duration::from_hours(2);

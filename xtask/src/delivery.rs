@@ -17,7 +17,7 @@ const OF_TEST: [Package; 4] = [
     ("curl", "/usr/bin/curl"),
     ("git", "/usr/bin/git"),
     ("jq", "/usr/bin/jq"),
-    ("redis-server", "/usr/bin/redis-server"),
+    packages::REDIS,
 ];
 const OF_SOAK: [Package; 3] = [
     ("buildah", "/usr/bin/buildah"),

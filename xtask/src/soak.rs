@@ -12,7 +12,7 @@ use crate::stages::Stages;
 use crate::test::{
     Job, Needs, Pool, Programs, Report, disruptions_of_broker, with_kubeconfig, with_services,
 };
-use crate::{delivery, released, up, workspace};
+use crate::{cache, delivery, released, up, workspace};
 
 /// For one test. The longest ones take some hours.
 const LIMIT: Duration = Duration::from_hours(12);
@@ -67,10 +67,7 @@ pub(crate) const VERB: Verb = Verb {
             ),
         ],
     }),
-    run: |parser| match only_word(parser, "NAME")? {
-        name if name == "cache" => Ok(crate::cache::soak()?),
-        name => Ok(run(choose(&name, &SOAKS)?)?),
-    },
+    run: |parser| Ok(choose(&only_word(parser, "NAME")?, &SOAKS)?()?),
 };
 
 /// Tests with the variables that make them long.
@@ -87,18 +84,21 @@ struct Soak {
 
 type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
 
-const SOAKS: [(&str, &Soak); 11] = [
-    ("complete", &COMPLETE),
-    ("delivery", &DELIVERY),
-    ("jobs", &JOBS),
-    ("logs", &LOGS),
-    ("monitoring", &MONITORING),
-    ("outages", &OUTAGES),
-    ("plans", &PLANS),
-    ("releases", &RELEASES),
-    ("simulator", &SIMULATOR),
-    ("speed", &SPEED),
-    ("upgrade", &UPGRADE),
+type Run = fn() -> Result<()>;
+
+const SOAKS: [(&str, Run); 12] = [
+    ("cache", cache::soak),
+    ("complete", || run(&COMPLETE)),
+    ("delivery", || run(&DELIVERY)),
+    ("jobs", || run(&JOBS)),
+    ("logs", || run(&LOGS)),
+    ("monitoring", || run(&MONITORING)),
+    ("outages", || run(&OUTAGES)),
+    ("plans", || run(&PLANS)),
+    ("releases", || run(&RELEASES)),
+    ("simulator", || run(&SIMULATOR)),
+    ("speed", || run(&SPEED)),
+    ("upgrade", || run(&UPGRADE)),
 ];
 
 const LIVE: Soak = Soak {

@@ -30,6 +30,8 @@ pub(super) const OF_NODES: [Package; 13] = [
     ("gcc", "/usr/bin/gcc"),
     ("libc6-dev", "/usr/include/stdio.h"),
 ];
+/// For the tests of the runtimes and of Argo CD.
+pub(crate) const REDIS: Package = ("redis-server", "/usr/bin/redis-server");
 /// For images.
 pub(crate) const OF_IMAGES: [Package; 2] = [
     ("mmdebstrap", "/usr/bin/mmdebstrap"),

@@ -16,10 +16,7 @@ use crate::command::{output, output_with_input, run};
 use crate::progress::Progress;
 use crate::workspace;
 
-const NEEDED: [(&str, &str); 2] = [
-    ("postgresql", "/usr/lib/postgresql"),
-    ("redis-server", "/usr/bin/redis-server"),
-];
+const NEEDED: [(&str, &str); 2] = [("postgresql", "/usr/lib/postgresql"), packages::REDIS];
 const NAMESPACE: &str = "orlop-runtime-tests";
 const TIER: &str = "mq";
 const KUBECTL_LIMIT: Duration = Duration::from_secs(30);

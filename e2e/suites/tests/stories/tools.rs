@@ -2,7 +2,7 @@
 
 use std::{
     env, fs,
-    net::{Ipv4Addr, SocketAddr, TcpListener},
+    net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener},
     path::{Path, PathBuf},
 };
 
@@ -17,7 +17,12 @@ pub(crate) fn prepared(variable: &str) -> Result<PathBuf> {
 
 /// A free port on the loopback interface.
 pub(crate) fn free_address() -> Result<SocketAddr> {
-    Ok(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?)
+    free_address_at(Ipv4Addr::LOCALHOST.into())
+}
+
+/// A free port at an address of this machine.
+pub(crate) fn free_address_at(address: IpAddr) -> Result<SocketAddr> {
+    Ok(TcpListener::bind((address, 0))?.local_addr()?)
 }
 
 /// A folder for one test. It is removed when the value is dropped.

@@ -2,7 +2,7 @@
 
 use std::{
     env, fs,
-    net::{SocketAddr, TcpListener},
+    net::SocketAddr,
     path::PathBuf,
     sync::{Arc, OnceLock},
 };
@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use tokio::process::Child;
 
 use super::opensearch::OpenSearch;
-use crate::tools::{Scratch, prepared};
+use crate::tools::{Scratch, free_address_at, prepared};
 
 const CREDENTIALS: &str = "ApiKey a2V5";
 
@@ -150,7 +150,7 @@ impl OtlpTarget {
 
     pub(super) fn new(namespace: &TestNamespace) -> Result<Self> {
         Ok(Self {
-            address: TcpListener::bind((namespace.cluster.address()?, 0))?.local_addr()?,
+            address: free_address_at(namespace.cluster.address()?)?,
             scratch: Scratch::new(&format!("{}-otlp", namespace.name()))?,
         })
     }

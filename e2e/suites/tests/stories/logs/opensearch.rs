@@ -1,12 +1,6 @@
 //! OpenSearch on this machine, which the pods of the local cluster can reach.
 
-use std::{
-    fmt::Debug,
-    fs,
-    net::{SocketAddr, TcpListener},
-    ops::RangeBounds,
-    os::unix::fs::chown,
-};
+use std::{fmt::Debug, fs, net::SocketAddr, ops::RangeBounds, os::unix::fs::chown};
 
 use anyhow::{Context as _, Result, ensure};
 use http::Request;
@@ -14,7 +8,7 @@ use orlop_suites::{TestNamespace, WAIT_MAX, eventually, get, send};
 use serde_json::{Value, json};
 use tokio::process::Child;
 
-use crate::tools::{Scratch, free_address, prepared};
+use crate::tools::{Scratch, free_address, free_address_at, prepared};
 
 /// OpenSearch does not run as root.
 const NOBODY: u32 = 65_534;
@@ -36,7 +30,7 @@ pub(super) struct OpenSearch {
 
 impl OpenSearch {
     pub(super) async fn start(namespace: &TestNamespace) -> Result<Self> {
-        let address = TcpListener::bind((namespace.cluster.address()?, 0))?.local_addr()?;
+        let address = free_address_at(namespace.cluster.address()?)?;
         let (scratch, installed) = (
             Scratch::new(namespace.name())?,
             prepared("ORLOP_OPENSEARCH")?,
