@@ -22,6 +22,8 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/klog/v2"
+
+	"orlop.dev/e2e/cluster/podevents"
 )
 
 // Events cause immediate changes. The periodic synchronisation only restores rules that were removed
@@ -74,10 +76,13 @@ func enforcePolicies(ctx context.Context, kubeconfig, node, services string) err
 	}
 	_, podsErr := pods.AddEventHandler(cache.FilteringResourceEventHandler{
 		FilterFunc: affectsNode(node, pods.GetStore(), policies.GetStore()),
-		Handler:    controller.PodEventHandler,
+		Handler:    podevents.Handler(controller.RequestFullSync),
 	})
 	_, policiesErr := policies.AddEventHandler(controller.NetworkPolicyEventHandler)
-	_, namespacesErr := namespaces.AddEventHandler(controller.NamespaceEventHandler)
+	_, namespacesErr := namespaces.AddEventHandler(cache.FilteringResourceEventHandler{
+		FilterFunc: hasPods(pods.GetIndexer()),
+		Handler:    controller.NamespaceEventHandler,
+	})
 	if err := errors.Join(podsErr, policiesErr, namespacesErr); err != nil {
 		return fmt.Errorf("failed to watch pods, policies and namespaces: %w", err)
 	}
@@ -119,6 +124,19 @@ func affectsNode(node string, pods, policies cache.Store) func(any) bool {
 			}
 		}
 		return false
+	}
+}
+
+// hasPods returns a filter for changed namespaces. Rules only contain pods, and a namespace has none
+// when it is created or deleted.
+func hasPods(pods cache.Indexer) func(any) bool {
+	return func(changed any) bool {
+		namespace, ok := changed.(*core.Namespace)
+		if !ok {
+			return true
+		}
+		names, err := pods.IndexKeys(cache.NamespaceIndex, namespace.Name)
+		return err != nil || len(names) > 0
 	}
 }
 

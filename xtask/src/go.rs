@@ -73,7 +73,7 @@ const CLUSTER: Program = Program {
     name: "cluster",
     module: CLUSTER_MODULE,
     package: ".",
-    sources: &[".", "certificates"],
+    sources: &[".", "certificates", "podevents"],
 };
 const HELM: Program = Program {
     name: "helm",
@@ -270,7 +270,7 @@ fn go(layout: &Layout, module: &str) -> Command {
 
 /// The linker removes debug information, so the compiler need not create it. This saves a tenth of its
 /// time. All modules have the same flags, so that they share compiled packages.
-fn compiler_flags() -> Vec<String> {
+pub(crate) fn compiler_flags() -> Vec<String> {
     let unoptimised = RARELY_RUN.iter();
     let unoptimised = unoptimised.map(|path| format!("-gcflags={path}/...=-dwarf=false -N -l"));
     let all = "-gcflags=all=-dwarf=false".to_owned();
