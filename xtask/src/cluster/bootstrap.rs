@@ -7,7 +7,7 @@ use anyhow::Context;
 
 use super::config::PAUSE_IMAGE;
 use super::layout::{DNS_SERVICE, HOST, Layout, METRICS_PORT, Node};
-use super::pki;
+use super::{evidence, pki};
 use crate::command::{output, output_with_input, run, wait_until};
 
 const ACCESS: &str = include_str!("../../../e2e/cluster/manifests/access.yaml");
@@ -24,6 +24,7 @@ pub(crate) fn wait_for_apiserver(layout: &Layout) -> anyhow::Result<()> {
     wait_until("the readiness of the API server", READY_LIMIT, || {
         is_apiserver_ready(layout)
     })
+    .map_err(|error| evidence::of_apiserver(layout, &error))
 }
 
 /// Applies the objects. `version` is the digest of the components' program.
@@ -62,6 +63,7 @@ pub(crate) fn wait_for_registration(layout: &Layout) -> anyhow::Result<()> {
         )?;
         Ok(Node::all().all(|node| names.split(' ').any(|name| name == node.name())))
     })
+    .map_err(|error| evidence::of_nodes(layout, &error))
 }
 
 /// Waits until all nodes are ready.
@@ -71,6 +73,7 @@ pub(crate) fn wait_for_nodes(layout: &Layout) -> anyhow::Result<()> {
         let ready = get(layout, &["nodes", "-o", READY])?;
         Ok(ready.split(' ').filter(|status| *status == "True").count() == Node::all().count())
     })
+    .map_err(|error| evidence::of_nodes(layout, &error))
 }
 
 /// Waits for the metrics API. Without it discovery fails, which helm needs.
@@ -83,6 +86,7 @@ pub(crate) fn wait_for_metrics(layout: &Layout) -> anyhow::Result<()> {
             .args(["apiservice/v1beta1.metrics.k8s.io", &limit]),
         READY_LIMIT + REQUEST_LIMIT,
     )
+    .map_err(|error| evidence::of_metrics(layout, &error))
 }
 
 /// Waits for the DNS server of each node.
@@ -101,6 +105,7 @@ pub(crate) fn wait_for_dns(layout: &Layout) -> anyhow::Result<()> {
             .arg(limit),
         READY_LIMIT + REQUEST_LIMIT,
     )
+    .map_err(|error| evidence::of_nodes(layout, &error))
 }
 
 fn is_apiserver_ready(layout: &Layout) -> anyhow::Result<bool> {

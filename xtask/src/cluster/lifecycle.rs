@@ -41,6 +41,7 @@ pub(crate) fn up(layout: &Layout, progress: Progress) -> anyhow::Result<Target> 
     pki::ensure(layout).context("failed to create the cluster's certificates")?;
     sysctl::record(layout)?;
     progress.step("connect three zones", || {
+        remove_nodes_of_another_cluster(layout)?;
         for node in Node::all().filter(|node| !network::netns(*node).exists()) {
             // Processes that still run are in a namespace that cannot be reached any more.
             kill_node(layout, node)?;
@@ -175,6 +176,18 @@ fn start_nodes(
     ensure_all_alive(layout)
 }
 
+/// Removes the processes and network namespaces of nodes whose data this checkout does not have: they
+/// belong to another checkout, or `target` was removed. Such a namespace still has routes to old pods. The
+/// network plugin gives their addresses to new pods and keeps the routes, so the new pods are unreachable.
+fn remove_nodes_of_another_cluster(layout: &Layout) -> anyhow::Result<()> {
+    let is_of_other_checkout = network::owner().is_some_and(|owner| owner != layout.state());
+    if layout.etcd().exists() && !is_of_other_checkout {
+        return Ok(());
+    }
+    Node::all().try_for_each(|node| kill_node(layout, node))?;
+    network::remove()
+}
+
 /// Starts the program if it does not run, and restarts it if its digest has changed.
 fn ensure_running(layout: &Layout, program: &Program) -> anyhow::Result<()> {
     if let Some(record) = record::read(&layout.run(), &program.name)? {
@@ -245,7 +258,7 @@ fn end_unrecorded(layout: &Layout, bin: &Path) -> anyhow::Result<()> {
 }
 
 /// Only one cluster can run on a machine. If the processes of another checkout's cluster have ended, its
-/// remains are used or removed as those of this checkout.
+/// remains are removed as those of this checkout.
 ///
 /// # Errors
 /// The cluster of another checkout runs.

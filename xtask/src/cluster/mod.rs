@@ -5,6 +5,7 @@ mod bootstrap;
 mod cgroup;
 mod components;
 mod config;
+mod evidence;
 mod files;
 pub(crate) mod images;
 mod layout;

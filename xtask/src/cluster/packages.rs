@@ -63,6 +63,9 @@ pub(crate) fn ensure(needed: &[Package], progress: Progress) -> anyhow::Result<(
         let apt = |words: &[&str]| {
             run(
                 Command::new("apt-get")
+                    // Container images of Debian disable the synchronisation of installed files. After
+                    // a reset of the machine the files could be empty and still count as installed.
+                    .args(["-o", "Dpkg::Options::=--refuse-unsafe-io"])
                     .args(words)
                     .env("DEBIAN_FRONTEND", "noninteractive")
                     // Packages of servers do not start them in this runlevel.
