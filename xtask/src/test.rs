@@ -5,6 +5,7 @@ mod edge_image;
 mod machine;
 mod output;
 mod pool;
+mod priority;
 mod programs;
 mod report;
 mod services;
@@ -18,6 +19,8 @@ use lexopt::{Arg, Error, Parser};
 use self::durations::Durations;
 use self::pool::Outcome;
 pub(crate) use self::pool::{Job, Pool};
+use self::priority::Priority;
+use self::programs::only_computes;
 pub(crate) use self::programs::{Needs, Programs};
 pub(crate) use self::report::Report;
 pub(crate) use self::services::{disruptions_of_broker, with_services};
@@ -30,8 +33,8 @@ use crate::progress::Progress;
 use crate::stages::Stages;
 use crate::{conda, delivery, go, images, up, workspace};
 
-/// Most tests of the cluster that run side by side. Fewer run on a busy machine.
-const AT_ONCE: usize = 6;
+/// Most stories that run side by side. Fewer run on a busy machine.
+const AT_ONCE: usize = 8;
 
 pub(crate) const VERB: Verb = Verb {
     name: "test",
@@ -99,7 +102,9 @@ fn run(args: &Args) -> anyhow::Result<()> {
             only: &args.only,
         };
         if args.part == Some(Part::Unit) {
-            report.tests(&mut stages, "unit tests", || run.unit_tests());
+            report.tests(&mut stages, "unit tests", || {
+                run.pool.run(run.unit_tests(), cores())
+            });
         } else {
             run.with_cluster(args.part.is_none(), &mut stages, &mut report);
         }
@@ -155,23 +160,32 @@ impl Run<'_> {
         if installed.is_none() {
             return;
         }
-        if has_unit_tests {
-            // Tests with data services mostly wait, and unit tests only compute.
-            report.tests(stages, "unit tests and tests with data services", || {
-                let (unit, others) = both(|| self.unit_tests(), || self.service_tests())?;
-                Ok([unit, others].concat())
-            });
-        } else {
-            report.tests(stages, "tests with data services", || self.service_tests());
-        }
-        for (stage, needs, at_once) in [
-            ("tests side by side", Needs::Cluster, AT_ONCE),
-            ("tests one by one", Needs::WholeCluster, 1),
-        ] {
-            report.tests(stages, stage, || {
-                self.pool.run(with_kubeconfig(self.jobs(needs)?)?, at_once)
-            });
-        }
+        let unit_tests = self.unit_tests().into_iter().filter(|_| has_unit_tests);
+        let (computing, with_timers) = unit_tests.partition(only_computes);
+        let live = |needs, at_once| self.pool.run(with_kubeconfig(self.jobs(needs)?)?, at_once);
+        report.groups(stages, "tests side by side", || {
+            beside(
+                || live(Needs::Cluster, AT_ONCE),
+                || {
+                    let services = self.service_tests();
+                    vec![
+                        services,
+                        self.pool.run_with(Priority::Reserved, with_timers, 1),
+                    ]
+                },
+            )
+        });
+        // The live tests mostly wait.
+        report.groups(
+            stages,
+            "tests one by one, and tests that only compute",
+            || {
+                beside(
+                    || live(Needs::WholeCluster, 1),
+                    || vec![self.pool.run_with(Priority::Lowest, computing, cores())],
+                )
+            },
+        );
         if report.outcomes().is_empty() {
             report.step(stages, "selection", || -> anyhow::Result<()> {
                 bail!("no test has a name that contains {:?}", self.only)
@@ -179,11 +193,11 @@ impl Run<'_> {
         }
     }
 
-    fn unit_tests(&self) -> anyhow::Result<Vec<Outcome>> {
+    /// The longest first.
+    fn unit_tests(&self) -> Vec<Job> {
         let mut jobs = self.programs.unit_tests(&self.layout);
         self.durations.sort(&mut jobs);
-        let cores = thread::available_parallelism().map_or(1, usize::from);
-        self.pool.run(jobs, cores)
+        jobs
     }
 
     /// Runs one at a time, because these tests share a broker and start services of their own.
@@ -192,7 +206,7 @@ impl Run<'_> {
         if jobs.is_empty() {
             return Ok(Vec::new());
         }
-        with_services(jobs, |jobs| self.pool.run(jobs, 1))
+        with_services(jobs, |jobs| self.pool.run_with(Priority::Reserved, jobs, 1))
     }
 
     /// The selected tests, the longest first.
@@ -212,6 +226,20 @@ impl Run<'_> {
         self.durations.sort(&mut jobs);
         Ok(jobs)
     }
+}
+
+type Group = anyhow::Result<Vec<Outcome>>;
+
+/// Runs live tests and other groups of tests at the same time. A failure ends none of them.
+fn beside(live: impl FnOnce() -> Group, others: impl FnOnce() -> Vec<Group> + Send) -> Vec<Group> {
+    match both(|| Ok(live()), || Ok(others())) {
+        Ok((live, others)) => [live].into_iter().chain(others).collect(),
+        Err(error) => vec![Err(error)],
+    }
+}
+
+fn cores() -> usize {
+    thread::available_parallelism().map_or(1, usize::from)
 }
 
 /// Adds the variables with which tests reach the local Kubernetes.

@@ -4,24 +4,39 @@ use std::fs;
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// Six tests with their pods need less.
+/// Eight tests with their pods need less.
 const MEMORY_KIB: u64 = 4 << 20;
 /// Threads for each core that run or wait for it. With more, tests would not end sooner, and each
 /// of their steps would take longer.
 const THREADS_PER_CORE: f64 = 3.0;
-/// Time over which threads are averaged. The kernel's average of a minute would allow many starts
-/// before it rises, and none long after the machine has become idle.
+/// Time over which threads and idle time are averaged. The kernel's average of a minute would allow
+/// many starts before it rises, and none long after the machine has become idle.
 const AVERAGED_OVER: Duration = Duration::from_secs(4);
 /// Time after its start in which the load of a test is not visible yet.
-pub(super) const STARTING_FOR: Duration = Duration::from_secs(10);
+const STARTING_FOR: Duration = Duration::from_secs(10);
 /// Threads that are assumed for such a test.
 const THREADS_OF_STARTING: f64 = 2.0;
+/// Further tests only start while the cores are idle.
+const TESTS_BY_THREADS_MAX: usize = 6;
+/// Share of idle time above which another test starts. Pods start in bursts, so the average of the
+/// threads can be high although the cores are often idle.
+const IDLE_SHARE: f64 = 0.15;
 
 /// The recent load of the machine.
 pub(super) struct Machine {
     threads: f64,
     threads_max: f64,
+    idle_share: f64,
+    ticks: Option<Ticks>,
     measured: Instant,
+}
+
+/// Time of all cores since the boot.
+#[derive(Clone, Copy, Debug, PartialEq)]
+struct Ticks {
+    /// Includes the time of processes with a low priority, which give way to a test.
+    idle: f64,
+    all: f64,
 }
 
 impl Machine {
@@ -30,31 +45,53 @@ impl Machine {
         Self {
             threads: 0.0,
             threads_max: THREADS_PER_CORE * as_f64(cores.max(2)),
+            idle_share: 0.0,
+            ticks: None,
             measured: Instant::now(),
         }
     }
 
     /// Measures, and returns whether enough memory and processor time are available. If they cannot
-    /// be read, there is no limit. `starting`: tests that have run for less than [`STARTING_FOR`].
-    pub(super) fn has_capacity(&mut self, starting: usize) -> bool {
-        let load = fs::read_to_string("/proc/loadavg").ok();
-        if let Some(threads) = load.and_then(|text| runnable(&text)) {
-            self.add(threads, self.measured.elapsed());
-            self.measured = Instant::now();
+    /// be read, there is no limit. `ages`: for how long each running test has run.
+    pub(super) fn has_capacity(&mut self, ages: &[Duration]) -> bool {
+        let read = |file| fs::read_to_string(file).unwrap_or_default();
+        let since_last = std::mem::replace(&mut self.measured, Instant::now()).elapsed();
+        if let Some(threads) = runnable(&read("/proc/loadavg")) {
+            self.add_threads(threads, since_last);
         }
-        let memory = fs::read_to_string("/proc/meminfo").ok();
-        let memory = memory.and_then(|text| available(&text));
-        memory.is_none_or(|memory| memory > MEMORY_KIB) && self.has_processor_time(starting)
+        if let Some(ticks) = ticks(&read("/proc/stat")) {
+            self.add_ticks(ticks, since_last);
+        }
+        let memory = available(&read("/proc/meminfo"));
+        memory.is_none_or(|memory| memory > MEMORY_KIB) && self.has_processor_time(ages)
     }
 
-    fn add(&mut self, threads: f64, since_last: Duration) {
-        let weight = 1.0 - (-since_last.div_duration_f64(AVERAGED_OVER)).exp();
-        self.threads += weight * (threads - self.threads);
+    fn add_threads(&mut self, threads: f64, since_last: Duration) {
+        self.threads += weight(since_last) * (threads - self.threads);
     }
 
-    fn has_processor_time(&self, starting: usize) -> bool {
-        self.threads + THREADS_OF_STARTING * as_f64(starting) < self.threads_max
+    fn add_ticks(&mut self, ticks: Ticks, since_last: Duration) {
+        if let Some(last) = self.ticks.replace(ticks)
+            && ticks.all > last.all
+        {
+            let share = (ticks.idle - last.idle) / (ticks.all - last.all);
+            self.idle_share += weight(since_last) * (share - self.idle_share);
+        }
     }
+
+    fn has_processor_time(&self, ages: &[Duration]) -> bool {
+        let starting = ages.iter().filter(|age| **age < STARTING_FOR).count();
+        let has_few_threads = ages.len() < TESTS_BY_THREADS_MAX
+            && self.threads + THREADS_OF_STARTING * as_f64(starting) < self.threads_max;
+        // The average must show the effect of the last start.
+        let is_idle = self.idle_share > IDLE_SHARE && ages.iter().all(|age| *age > AVERAGED_OVER);
+        has_few_threads || is_idle
+    }
+}
+
+/// Weight of a new value in an average.
+fn weight(since_last: Duration) -> f64 {
+    1.0 - (-since_last.div_duration_f64(AVERAGED_OVER)).exp()
 }
 
 fn as_f64(count: usize) -> f64 {
@@ -65,6 +102,19 @@ fn as_f64(count: usize) -> f64 {
 fn runnable(loadavg: &str) -> Option<f64> {
     let (runnable, _) = loadavg.split(' ').nth(3)?.split_once('/')?;
     Some(runnable.parse::<f64>().ok()? - 1.0)
+}
+
+/// `cpu  user nice system idle iowait irq softirq steal`. Further fields are parts of these.
+fn ticks(stat: &str) -> Option<Ticks> {
+    let fields = stat.strip_prefix("cpu ")?.split_whitespace().take(8);
+    let fields: Vec<f64> = fields.map_while(|field| field.parse().ok()).collect();
+    let [_, nice, _, idle, iowait, ..] = fields[..] else {
+        return None;
+    };
+    Some(Ticks {
+        idle: nice + idle + iowait,
+        all: fields.iter().sum(),
+    })
 }
 
 /// `MemAvailable:   12345678 kB`
@@ -88,18 +138,45 @@ mod tests {
     }
 
     #[test]
-    fn starting_tests_and_the_load_of_the_last_seconds_delay_further_tests() {
-        let mut machine = Machine {
+    fn time_with_a_low_priority_counts_as_idle() {
+        let stat = "cpu  100 20 30 400 5 0 7 1 50 0\ncpu0 1 2 3 4 5 6 7 8 9 0\n";
+        let (idle, all) = (425.0, 563.0);
+        assert_eq!(ticks(stat), Some(Ticks { idle, all }));
+        assert_eq!(ticks(""), None);
+    }
+
+    fn two_cores() -> Machine {
+        Machine {
             threads_max: 6.0,
             ..Machine::new()
-        };
-        assert!(machine.has_processor_time(2));
-        assert!(!machine.has_processor_time(3));
-        machine.add(30.0, Duration::from_millis(50));
-        assert!(machine.has_processor_time(0));
-        machine.add(30.0, Duration::from_secs(2));
-        assert!(!machine.has_processor_time(0));
-        machine.add(1.0, Duration::from_secs(5));
-        assert!(machine.has_processor_time(0));
+        }
+    }
+
+    #[test]
+    fn starting_tests_and_the_load_of_the_last_seconds_delay_further_tests() {
+        let mut machine = two_cores();
+        assert!(machine.has_processor_time(&[Duration::ZERO; 2]));
+        assert!(!machine.has_processor_time(&[Duration::ZERO; 3]));
+        machine.add_threads(30.0, Duration::from_millis(50));
+        assert!(machine.has_processor_time(&[]));
+        machine.add_threads(30.0, Duration::from_secs(2));
+        assert!(!machine.has_processor_time(&[]));
+        machine.add_threads(1.0, Duration::from_secs(5));
+        assert!(machine.has_processor_time(&[]));
+        assert!(!machine.has_processor_time(&[STARTING_FOR; TESTS_BY_THREADS_MAX]));
+    }
+
+    #[test]
+    fn idle_cores_start_one_further_test_at_a_time_whatever_the_number_of_threads() {
+        let mut machine = two_cores();
+        let (long, running) = (Duration::from_mins(1), [STARTING_FOR; TESTS_BY_THREADS_MAX]);
+        let ticks = |idle, all| Ticks { idle, all };
+        machine.add_threads(30.0, long);
+        machine.add_ticks(ticks(900.0, 1000.0), long);
+        machine.add_ticks(ticks(1000.0, 2000.0), long);
+        assert!(!machine.has_processor_time(&running));
+        machine.add_ticks(ticks(1200.0, 3000.0), long);
+        assert!(machine.has_processor_time(&running));
+        assert!(!machine.has_processor_time(&[STARTING_FOR, Duration::from_secs(1)]));
     }
 }

@@ -4,14 +4,15 @@ use std::collections::VecDeque;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Child, ExitStatus, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow};
 
-use super::machine::{Machine, STARTING_FOR};
+use super::machine::Machine;
 use super::output::{Output, tail};
+use super::priority::Priority;
 use crate::progress::Progress;
 use crate::{cargo, process_tree};
 
@@ -71,10 +72,10 @@ impl Job {
         logs.join(format!("{name}.log"))
     }
 
-    fn start(&self, log: &Path) -> Result<Child> {
+    fn start(&self, log: &Path, priority: Priority) -> Result<Child> {
         let file =
             File::create(log).with_context(|| format!("failed to create {}", log.display()))?;
-        let mut command = Command::new(&self.executable);
+        let mut command = priority.command(&self.executable);
         for (name, _) in std::env::vars_os() {
             if cargo::is_of_package(&name.to_string_lossy()) {
                 command.env_remove(name);
@@ -124,7 +125,7 @@ pub(crate) struct Pool {
     pub(crate) logs: PathBuf,
     pub(crate) progress: Progress,
     /// Whether another job may start.
-    has_capacity: fn(&mut Machine, usize) -> bool,
+    has_capacity: fn(&mut Machine, &[Duration]) -> bool,
 }
 
 impl Pool {
@@ -138,6 +139,16 @@ impl Pool {
 
     /// Runs the jobs in their order, at most `at_once` at the same time, and prints each result.
     pub(crate) fn run(&self, jobs: Vec<Job>, at_once: usize) -> Result<Vec<Outcome>> {
+        self.run_with(Priority::Shared, jobs, at_once)
+    }
+
+    /// As [`Self::run`]. The limit of a job is the time on the clock, with any priority.
+    pub(super) fn run_with(
+        &self,
+        priority: Priority,
+        jobs: Vec<Job>,
+        at_once: usize,
+    ) -> Result<Vec<Outcome>> {
         fs::create_dir_all(&self.logs)
             .with_context(|| format!("failed to create {}", self.logs.display()))?;
         let mut waiting = VecDeque::from(jobs);
@@ -148,16 +159,15 @@ impl Pool {
         while !(waiting.is_empty() && running.is_empty()) {
             let ended = running.extract_if(.., Running::has_ended);
             outcomes.extend(ended.map(|ended| ended.outcome(self.progress)));
-            let starting = running
-                .iter()
-                .filter(|it| it.started.elapsed() < STARTING_FOR);
-            let is_allowed = (self.has_capacity)(&mut machine, starting.count())
+            let ages: Vec<_> = running.iter().map(|it| it.started.elapsed()).collect();
+            let is_allowed = priority != Priority::Shared
+                || (self.has_capacity)(&mut machine, &ages)
                 || (running.is_empty() && idle_wait_left.is_zero());
             if running.len() < at_once
                 && is_allowed
                 && let Some(job) = waiting.pop_front()
             {
-                running.push(Running::start(job, &self.logs));
+                running.push(Running::start(job, &self.logs, priority));
                 continue;
             }
             if running.is_empty() {
@@ -182,9 +192,9 @@ enum State {
 }
 
 impl Running {
-    fn start(job: Job, logs: &Path) -> Self {
+    fn start(job: Job, logs: &Path, priority: Priority) -> Self {
         let log = job.log(logs);
-        let state = match job.start(&log) {
+        let state = match job.start(&log, priority) {
             Ok(child) => State::Started(child),
             Err(error) => State::Ended(Err(error)),
         };

@@ -9,14 +9,24 @@ use anyhow::{Context, Result};
 use super::pool::Job;
 use crate::cargo::{self, Executable};
 use crate::cluster::Layout;
-use crate::command;
+use crate::{command, go};
 
 /// Folder of the tests that need the local Kubernetes.
 const SUITES: &str = "e2e/suites";
 /// Names of the test programs there whose tests disturb or measure the whole cluster.
 const ALONE: &str = "alone";
 /// Folders below `e2e` with tests in Go.
-const GO_PACKAGES: [&str; 2] = ["cluster/certificates", "delivery/lua"];
+const GO_PACKAGES: [&str; 3] = ["cluster/certificates", "cluster/podevents", "delivery/lua"];
+/// Beginnings of the names of programs whose unit tests only compute. They have no timer and no
+/// deadline, so they pass at any speed.
+const COMPUTING: [&str; 6] = [
+    "crds/",
+    "operator/plan/",
+    "operator/schema/",
+    "runtime-services/api/cache_protocol",
+    "runtime-services/contract/",
+    "xtask/generate/",
+];
 /// Compiling everything takes about ten minutes on two idle cores.
 const BUILD_LIMIT: Duration = Duration::from_mins(40);
 /// Programs list their tests at once.
@@ -63,11 +73,14 @@ impl Programs {
     pub(super) fn unit_tests(&self, layout: &Layout) -> Vec<Job> {
         let programs = self.all.iter().filter(|program| !self.is_live(program));
         let mut jobs: Vec<_> = programs.map(|program| self.job(program, None)).collect();
+        // With the flags of the build, the packages of Kubernetes are not compiled again.
+        let options = ["test", "-trimpath", "-count=1", "-vet=off"].map(str::to_owned);
+        let arguments = [options.into(), go::compiler_flags()].concat();
         jobs.extend(GO_PACKAGES.map(|package| Job {
             program: format!("e2e/{package}"),
             test: None,
             executable: "go".into(),
-            arguments: ["test", "-trimpath", "-count=1"].map(str::to_owned).into(),
+            arguments: arguments.clone(),
             folder: layout.modules().join(package),
             variables: vec![("CGO_ENABLED".to_owned(), "0".into())],
             limit: TEST_LIMIT,
@@ -128,6 +141,11 @@ impl Programs {
             limit: TEST_LIMIT,
         }
     }
+}
+
+/// Whether a job with unit tests may run with the lowest priority.
+pub(super) fn only_computes(job: &Job) -> bool {
+    COMPUTING.iter().any(|start| job.program.starts_with(start))
 }
 
 /// The names of a program's tests: the ignored ones, or the others.
@@ -194,6 +212,19 @@ mod tests {
         let unit = programs.job(&program("crds", "orlop_crds", "lib"), None);
         assert_eq!(unit.name(), "crds/orlop_crds");
         assert_eq!(unit.arguments, Vec::<String>::new());
+    }
+
+    #[test]
+    fn simulators_only_compute_but_tests_with_timers_do_not() {
+        let programs = Programs {
+            root: "/w".into(),
+            all: Vec::new(),
+        };
+        let computes =
+            |package, target| only_computes(&programs.job(&program(package, target, "test"), None));
+        assert!(computes("operator/plan", "simulator"));
+        assert!(!computes("operator/controller", "orlop_controller"));
+        assert!(!computes("runtime-services/cache", "scripted"));
     }
 
     #[test]

@@ -38,10 +38,31 @@ impl Report {
         name: &str,
         run: impl FnOnce() -> Result<Vec<Outcome>>,
     ) {
+        self.groups(stages, name, || vec![run()]);
+    }
+
+    /// Runs a stage with several groups of tests. If a group cannot run, the others still count.
+    pub(super) fn groups(
+        &mut self,
+        stages: &mut Stages,
+        name: &str,
+        run: impl FnOnce() -> Vec<Result<Vec<Outcome>>>,
+    ) {
         stages.run_visibly(name, || {
-            let outcomes = run().inspect_err(|_| self.broken.push(name.to_owned()))?;
-            let failed: usize = outcomes.iter().map(|outcome| outcome.failed.len()).sum();
-            self.outcomes.extend(outcomes);
+            let (mut failed, mut errors) = (0, Vec::new());
+            for group in run() {
+                match group {
+                    Ok(outcomes) => {
+                        failed += outcomes.iter().map(|it| it.failed.len()).sum::<usize>();
+                        self.outcomes.extend(outcomes);
+                    }
+                    Err(error) => errors.push(format!("{error:#}")),
+                }
+            }
+            if !errors.is_empty() {
+                self.broken.push(name.to_owned());
+                bail!("{}", errors.join("\n"));
+            }
             ensure!(failed == 0, "{failed} failed");
             Ok(())
         });
@@ -110,6 +131,17 @@ mod tests {
             failed: failed.iter().map(|name| (*name).to_owned()).collect(),
             figures: vec!["figure: a.ready 3 s".to_owned()],
         }
+    }
+
+    #[test]
+    fn a_group_that_cannot_run_fails_its_stage_and_the_others_count() {
+        let (mut stages, mut report) = (Stages::new(), Report::default());
+        report.groups(&mut stages, "side by side", || {
+            let stories = vec![outcome("stories::a", 1, 1, &[])];
+            vec![Err(anyhow::anyhow!("there is no broker")), Ok(stories)]
+        });
+        assert_eq!(stages.failed(), ["side by side"]);
+        assert!(report.text().ends_with("\n1 passed, 1 failed"));
     }
 
     #[test]

@@ -17,7 +17,9 @@ use crate::progress::Progress;
 use crate::workspace;
 
 const NEEDED: [(&str, &str); 2] = [("postgresql", "/usr/lib/postgresql"), packages::REDIS];
-const NAMESPACE: &str = "orlop-runtime-tests";
+/// It has the prefix of the namespaces of live tests. The story of an operator at rest runs at the same
+/// time, and ignores writes there.
+const NAMESPACE: &str = "suite-runtimes";
 const TIER: &str = "mq";
 const KUBECTL_LIMIT: Duration = Duration::from_secs(30);
 /// A broker needs 20 s on an idle machine.
