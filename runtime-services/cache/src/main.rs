@@ -13,6 +13,7 @@ mod args;
 mod backend;
 mod client;
 mod commands;
+mod hot;
 mod id;
 mod metrics;
 mod near;

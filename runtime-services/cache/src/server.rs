@@ -181,6 +181,8 @@ impl Proxy {
             if let Some(client) = self.clients.get_mut(&id) {
                 client.deliver(delivery, &self.backend);
                 schedule(&mut self.scheduled, id, client);
+            } else if let Delivery::Outcome(ticket, outcome) = delivery {
+                self.warmer.deliver(ticket, outcome, &self.backend);
             }
         }
         self.backend.deliveries = deliveries;
@@ -226,13 +228,17 @@ impl Proxy {
         if bytes > self.backend.settings.limits.total_bytes {
             self.shed();
         }
-        if self.stopped.is_none() {
+        let is_stored = if let Some(stopped) = self.stopped {
+            self.warmer.drain(stopped, &mut self.backend)
+        } else {
             self.start();
-        }
+            true
+        };
+        self.backend.hot.tick(self.backend.now);
         self.backend.update_metrics();
         metrics::set(&self.backend.metrics.levels.clients, self.clients.len());
         metrics::set(&self.backend.metrics.levels.buffer_bytes, bytes);
-        is_over || self.control.seeds.has_changed().is_err()
+        (is_over && is_stored) || self.control.seeds.has_changed().is_err()
     }
 
     /// Warms the near cache and reports the readiness. A proxy stays ready without its servers,

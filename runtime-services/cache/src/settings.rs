@@ -11,8 +11,10 @@ use orlop_contract::cache::{CLASSES_MAX, CacheConfig, Limits, NearCache, PORT, T
 use orlop_telemetry::program::{ConfigFileError, read_config};
 use thiserror::Error;
 
-/// Largest duration in the configuration: one day.
+/// Largest timeout or age in the configuration: one day.
 const MILLIS_MAX: u64 = 86_400_000;
+/// Largest time to live of a class, as in a CacheTier: one year.
+const TTL_MILLIS_MAX: u64 = 365 * MILLIS_MAX;
 /// Smallest buffer: the reply to `COMMAND` must fit.
 const CLIENT_BYTES_MIN: u64 = 1 << 20;
 /// Largest buffer. A server closes the shared connection after a larger request.
@@ -169,7 +171,7 @@ fn validate_near(near: &NearCache) -> Result<(), String> {
     within(field, classes.len() as u64, 1, CLASSES_MAX as u64)?;
     for (index, class) in classes.iter().enumerate() {
         let field = |name| format!("nearCache.classes[{index}].{name}");
-        within(&field("ttlMillis"), class.ttl_millis.0, 0, MILLIS_MAX)?;
+        within(&field("ttlMillis"), class.ttl_millis.0, 0, TTL_MILLIS_MAX)?;
         let stale = class.stale_millis.map_or(0, |millis| millis.0);
         within(&field("staleMillis"), stale, 0, MILLIS_MAX)?;
         if classes[..index].iter().any(|c| c.prefix == class.prefix) {
@@ -177,6 +179,13 @@ fn validate_near(near: &NearCache) -> Result<(), String> {
         }
     }
     if let Some(warming) = warming {
+        if warming.path.is_some() == warming.key.is_some() {
+            return Err("nearCache.warming needs either path or key; set one of them".to_owned());
+        }
+        if let Some(key) = &warming.key {
+            let field = "the length of nearCache.warming.key";
+            within(field, key.len() as u64, 1, 256)?;
+        }
         within("nearCache.warming.reads", warming.reads as u64, 1, 100_000)?;
         let rate = warming.reads_per_second.into();
         within("nearCache.warming.readsPerSecond", rate, 1, 100_000)?;
@@ -206,6 +215,23 @@ mod tests {
             validate(&serde_json::from_value(config).unwrap()).unwrap_err(),
             "nearCache.maxAgeMillis is 5; use 100 to 86400000"
         );
+    }
+
+    #[test]
+    fn warming_has_exactly_one_place() {
+        for (path, key, is_valid) in [
+            (Some("reads"), None, true),
+            (None, Some("reads"), true),
+            (None, Some(""), false),
+            (None, None, false),
+            (Some("reads"), Some("reads"), false),
+        ] {
+            let warming = json!({"path": path, "key": key, "reads": 1, "readsPerSecond": 1});
+            let classes = [json!({"prefix": "", "ttlMillis": 1})];
+            let near = json!({"maxBytes": 1 << 20, "classes": classes, "warming": warming});
+            let result = validate_near(&serde_json::from_value(near).unwrap());
+            assert_eq!(result.is_ok(), is_valid, "{warming}");
+        }
     }
 
     #[test]

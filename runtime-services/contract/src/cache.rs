@@ -13,6 +13,18 @@ pub const PORT: u16 = 6379;
 /// Largest number of classes. A server compares each written key with each prefix.
 pub const CLASSES_MAX: usize = 64;
 
+/// Command of the proxy that lists the most used keys. A further argument is their number.
+///
+/// The reply is an array of pairs: the key, and its estimated number of commands in the last 30 to
+/// 60 seconds.
+pub const HOT_KEYS_COMMAND: [&str; 2] = ["ORLOP", "HOTKEYS"];
+
+/// Largest number of keys in the reply to [`HOT_KEYS_COMMAND`].
+pub const HOT_KEYS_MAX: usize = 100;
+
+/// Longer keys are counted by their start.
+pub const HOT_KEY_BYTES_MAX: usize = 256;
+
 /// Configuration of a proxy. Only `bindingPath` is required.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -64,12 +76,19 @@ pub struct KeyClass {
 }
 
 /// Repetition of the most frequent reads of the previous run.
+///
+/// The proxy reads their list at its start and writes it in its drain, a key also once a minute.
+/// The list contains no values. Exactly one of `path` and `key` is required.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Warming {
-    /// File that the proxy reads at its start and writes at its end. It contains no values.
-    pub path: String,
-    /// Largest number of reads in the file.
+    /// File with the list of reads.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub path: Option<String>,
+    /// Key in the cluster with the list of reads. It has an expiry, and all proxies can share it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
+    /// Largest number of reads in the list.
     pub reads: usize,
     pub reads_per_second: u32,
 }

@@ -26,6 +26,7 @@ use scripts::{SCRIPTS_MAX, Scripts};
 
 use crate::{
     commands::Commands,
+    hot::HotKeys,
     id::{Id, IdMap, Ids},
     metrics::Metrics,
     near::{NearCache, Written},
@@ -102,6 +103,7 @@ pub(crate) struct Backend {
     pub(crate) topology: Topology,
     pub(crate) near: NearCache,
     pub(crate) scripts: Scripts,
+    pub(crate) hot: HotKeys,
     pub(crate) deliveries: Vec<Delivery>,
     /// Version of a server. `None` until the commands are known.
     pub(crate) version: Option<String>,
@@ -136,6 +138,7 @@ impl Backend {
             commands: Commands::local(),
             topology: Topology::new(),
             scripts: Scripts::default(),
+            hot: HotKeys::new(Instant::now()),
             deliveries: Vec::new(),
             version: None,
             now: Instant::now(),

@@ -1,10 +1,12 @@
-//! Commands that the proxy answers itself, as a server without a cluster would.
+//! Commands that the proxy answers itself, as a plain server would, and the commands with which
+//! clients find a cluster.
 
 use bytes::{Bytes, BytesMut};
+use orlop_contract::cache::{HOT_KEYS_COMMAND, HOT_KEYS_MAX};
 
 use super::{Client, Phase, dispatch::Step};
 use crate::{
-    backend::Backend,
+    backend::{Backend, Call},
     commands::Local,
     resp::{self, Protocol, Request},
     settings::Credentials,
@@ -15,6 +17,8 @@ const WRONG_PASSWORD: &str = "WRONGPASS invalid username-password pair or user i
 const NAME_BYTES_MAX: usize = 1024;
 /// Version that is reported before any server has answered. It is the oldest supported one.
 const OLDEST_VERSION: &str = "7.0.0";
+/// Subcommands of `CLUSTER` that change nothing, and that any primary can answer.
+const CLUSTER_READS: [&str; 5] = ["slots", "shards", "nodes", "info", "keyslot"];
 
 impl Client {
     pub(super) fn local(&mut self, local: Local, request: &Request, backend: &mut Backend) -> Step {
@@ -33,9 +37,10 @@ impl Client {
             Local::Discard => Err("ERR DISCARD without MULTI".to_owned()),
             Local::Auth => self.auth(request, backend.settings.credentials.as_ref()),
             Local::Client => self.client(request),
-            Local::Cluster => Err("ERR This instance has cluster support disabled".to_owned()),
+            Local::Cluster => return self.cluster(request, backend),
             Local::Echo => Ok(resp::string(request.argument(1))),
             Local::Info => Ok(info(backend)),
+            Local::Orlop => hot_keys(request, backend),
             Local::Ping => self.ping(request),
             Local::Quit => {
                 self.phase = Phase::Finishing;
@@ -49,6 +54,26 @@ impl Client {
             Ok(reply) => self.answer(&reply),
             Err(error) => self.reject(&error),
         }
+    }
+
+    /// A client for clusters can use the proxy to find the nodes. It then connects to them.
+    fn cluster(&mut self, request: &Request, backend: &mut Backend) -> Step {
+        if backend.version.is_none() {
+            return self.await_discovery(backend);
+        }
+        if !backend.topology.is_standalone {
+            if request.is(0, "readonly") || request.is(0, "readwrite") {
+                return self.answer(&resp::OK);
+            }
+            if CLUSTER_READS.iter().any(|name| request.is(1, name)) {
+                let call = Call {
+                    frame: request.frame.clone(),
+                    ..Call::default()
+                };
+                return self.send(call, backend);
+            }
+        }
+        self.reject("ERR This instance has cluster support disabled")
     }
 
     fn ping(&self, request: &Request) -> Result<Bytes, String> {
@@ -187,15 +212,38 @@ fn version(backend: &Backend) -> &str {
     backend.version.as_deref().unwrap_or(OLDEST_VERSION)
 }
 
+fn hot_keys(request: &Request, backend: &Backend) -> Result<Bytes, String> {
+    let count = match request.len() {
+        2 => Some(HOT_KEYS_MAX),
+        3 => resp::number(request.argument(2)).filter(|count| (1..=HOT_KEYS_MAX).contains(count)),
+        _ => None,
+    };
+    let [command, subcommand] = HOT_KEYS_COMMAND;
+    let count = count.filter(|_| request.is(1, subcommand)).ok_or_else(|| {
+        format!("ERR syntax error; use {command} {subcommand} with 1 to {HOT_KEYS_MAX} keys")
+    })?;
+    let keys = backend.hot.hottest(count).into_iter();
+    let pairs = keys.map(|(key, uses)| resp::array(&[resp::string(key), resp::integer(uses)]));
+    Ok(resp::array(&pairs.collect::<Vec<_>>()))
+}
+
 /// The fields that libraries read when they connect.
+///
+/// The cluster client of redis-py 5.0.1 and older refuses `cluster_enabled:0`, and programs
+/// for plain servers look for `cluster_enabled:1`. The value `no` is neither.
 fn info(backend: &Backend) -> Bytes {
     let text = format!(
         "# Server\r\nredis_version:{}\r\nredis_mode:standalone\r\norlop_cache_version:{}\r\n\
          uptime_in_seconds:{}\r\n\r\n# Persistence\r\nloading:0\r\n\r\n\
-         # Replication\r\nrole:master\r\n\r\n# Cluster\r\ncluster_enabled:0\r\n",
+         # Replication\r\nrole:master\r\n\r\n# Cluster\r\ncluster_enabled:{}\r\n",
         version(backend),
         env!("CARGO_PKG_VERSION"),
         (backend.now - backend.started).as_secs(),
+        if backend.topology.is_standalone {
+            "0"
+        } else {
+            "no"
+        },
     );
     resp::string(text.as_bytes())
 }

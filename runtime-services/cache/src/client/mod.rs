@@ -1,6 +1,7 @@
 //! The connection of a client.
 
 mod dispatch;
+mod internal;
 mod local;
 mod queue;
 mod split;
@@ -13,6 +14,7 @@ use std::{
 };
 
 use dispatch::Step;
+pub(crate) use internal::InternalCall;
 use queue::Queue;
 use transaction::{Transaction, Watch};
 
@@ -254,6 +256,9 @@ impl Client {
                 self.held = Some(request);
                 break false;
             }
+            if self.is_authenticated && backend.hot.is_sample() {
+                count_keys(&request, backend);
+            }
             self.parser.recycle(request);
             commands += 1;
         };
@@ -296,5 +301,12 @@ impl Client {
         if matches!(self.phase, Phase::Serving | Phase::InputEnded) {
             self.phase = Phase::Finishing;
         }
+    }
+}
+
+fn count_keys(request: &Request, backend: &mut Backend) {
+    if let Some(command) = backend.commands.find(request) {
+        let keys = command.keys(request).map(|index| request.argument(index));
+        backend.hot.count(keys);
     }
 }

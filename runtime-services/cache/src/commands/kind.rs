@@ -51,6 +51,7 @@ pub(crate) enum Local {
     Hello,
     Info,
     Multi,
+    Orlop,
     Ping,
     Quit,
     Reset,
@@ -82,7 +83,7 @@ impl ScriptUse {
 }
 
 /// Names with their arity.
-pub(super) const LOCAL: [(&str, Local, isize); 19] = [
+pub(super) const LOCAL: [(&str, Local, isize); 20] = [
     ("asking", Local::Cluster, 1),
     ("auth", Local::Auth, -2),
     ("client", Local::Client, -2),
@@ -93,6 +94,7 @@ pub(super) const LOCAL: [(&str, Local, isize); 19] = [
     ("hello", Local::Hello, -1),
     ("info", Local::Info, -1),
     ("multi", Local::Multi, 1),
+    ("orlop", Local::Orlop, -2),
     ("ping", Local::Ping, -1),
     ("quit", Local::Quit, -1),
     ("readonly", Local::Cluster, 1),

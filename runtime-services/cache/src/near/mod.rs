@@ -292,9 +292,12 @@ impl NearCache {
     pub(crate) fn hottest(&self, count: usize) -> Vec<(Protocol, &[u8])> {
         let answers = self.items.values().flat_map(|item| &item.answers);
         let mut answers: Vec<_> = answers.collect();
+        if count < answers.len() {
+            answers.select_nth_unstable_by_key(count, |answer| Reverse(answer.hits));
+            answers.truncate(count);
+        }
         answers.sort_by_key(|answer| Reverse(answer.hits));
-        let answers = answers.into_iter().take(count);
-        answers.map(|a| (a.protocol, &*a.request)).collect()
+        answers.iter().map(|a| (a.protocol, &*a.request)).collect()
     }
 
     /// Changes an item, and then evicts items until the cache fits.

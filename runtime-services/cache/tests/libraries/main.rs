@@ -1,7 +1,7 @@
 //! Client libraries in front of the proxy. `cargo xtask soak cache` runs these tests.
 //!
 //! They need Python, Node.js, Go, Maven and the registries of all four. Each program has the same
-//! steps, for RESP2 and RESP3 if its library has both.
+//! steps, for RESP2 and RESP3 if its library has both. Then its cluster client starts from the proxy.
 
 #![allow(clippy::unwrap_used)]
 
@@ -42,11 +42,15 @@ fn redis_cli_and_redis_benchmark_work() {
 
 #[test]
 fn redis_py_works() {
+    // The cluster client of the old version reads `cluster_enabled`.
     let install =
-        "python3 -m pip install --upgrade --target packages --requirement requirements.txt";
+        "python3 -m pip install --upgrade --target packages --requirement requirements.txt
+        python3 -m pip install --upgrade --target old redis==4.6.0";
     check(
         &prepare("python", install),
-        "PYTHONPATH=packages python3 check.py",
+        "PYTHONPATH=packages python3 check.py
+        PYTHONPATH=packages python3 cluster.py
+        PYTHONPATH=old python3 cluster.py",
     );
 }
 

@@ -19,7 +19,7 @@ FLUSHALL;DBSIZE;RANDOMKEY;PING;PING a;ECHO b;SELECT 0;CLIENT GETNAME;CLIENT SETN
 SET a 1;SET b 2;SET c 3;get a;GET b;GET c;GET missing;INCR a;APPEND b x;DBSIZE;KEYS b*
 MSET a 1 b 2 c 3 a 4 near 5;MGET c missing a b a near;EXISTS a b a missing;TOUCH a b c
 DEL a b a missing;UNLINK c near;MGET a b;MSET a;MSET a 1 b;MGET;GET;GET a b;DBSIZE
-NOSUCH a b;OBJECT NOSUCH a;EXEC;DISCARD;CLUSTER SLOTS;SET  empty;GET ;MGET  a
+NOSUCH a b;OBJECT NOSUCH a;EXEC;DISCARD;CLUSTER MEET a 1;ASKING;SET  empty;GET ;MGET  a
 HSET near-h f 1 g 2;HGETALL near-h;HGETALL near-h;HGET near-h f;GET near-h;TYPE near-h
 HGETALL near-h;HDEL near-h f;HGETALL near-h;HMGET near-h f g;MGET near-h a
 ZADD {a}z 1.5 m 2 n;ZRANGE {a}z 0 -1 WITHSCORES;ZSCORE {a}z m;ZUNION 1 {a}z;ZMPOP 1 {a}z MIN
@@ -62,6 +62,8 @@ fn a_cluster_answers_as_one_server() {
     subscribers_get_messages_and_notice_a_gap(&proxy, &cluster);
     a_blocked_client_delays_nobody_and_takes_nothing_after_its_end(&proxy, &cluster);
     redis_rs_works(&proxy);
+    a_cluster_client_finds_the_nodes(&proxy, &cluster);
+    only_an_authenticated_client_reads_the_hot_keys(&cluster);
     a_dead_shard_fails_only_its_own_keys(cluster);
 }
 
@@ -175,6 +177,40 @@ fn a_dead_shard_fails_only_its_own_keys(mut cluster: Cluster) {
             .starts_with("-ERR proxy: the command was not executed")
     );
     client.expect("MGET b c", "*[7 7]");
+}
+
+fn a_cluster_client_finds_the_nodes(proxy: &Proxy, cluster: &Cluster) {
+    let mut client = proxy.connect();
+    client.expect("READONLY;CLUSTER KEYSLOT a;READWRITE", "+OK;:15495;+OK");
+    assert!(client.ask("cluster info").contains("cluster_state:ok"));
+    for command in ["CLUSTER SLOTS", "CLUSTER SHARDS", "CLUSTER NODES"] {
+        let reply = client.ask(command);
+        let is_listed = |node: &Server| reply.contains(&node.id());
+        assert!(cluster.0.iter().all(is_listed), "{reply}");
+    }
+    let info = client.ask("INFO");
+    assert!(info.contains("redis_mode:standalone") && info.contains("cluster_enabled:no"));
+    let library = redis::cluster::ClusterClient::new([proxy.url()]).unwrap();
+    let mut connection = library.get_connection().unwrap();
+    connection.set("{c}direct", "1").unwrap();
+    assert_eq!(cluster.0[1].ask("GET {c}direct"), "1");
+}
+
+fn only_an_authenticated_client_reads_the_hot_keys(cluster: &Cluster) {
+    let proxy = Proxy::start(cluster.0[0].address, json!({}));
+    let (mut client, mut anonymous) = (proxy.connect(), Connection::anonymous(proxy.address));
+    for _ in 0..20 {
+        client.ask(&["GET first;INCR second;MGET first other;GET first;GET second"; 50].join(";"));
+        anonymous.ask(&["GET refused"; 250].join(";"));
+    }
+    let listed = client.ask("ORLOP HOTKEYS");
+    let keys: Vec<_> = words(&listed).into_iter().step_by(2).collect();
+    assert_eq!(keys, ["first", "second", "other"], "{listed}");
+    assert_eq!(words(&client.ask("orlop hotkeys 1")).len(), 2);
+    for wrong in ["ORLOP HOTKEYS 101", "ORLOP HOTKEYS x", "ORLOP OTHER"] {
+        assert!(client.ask(wrong).starts_with("-ERR syntax"), "{wrong}");
+    }
+    anonymous.expect("ORLOP HOTKEYS", "-NOAUTH Authentication required.");
 }
 
 fn redis_rs_works(proxy: &Proxy) {

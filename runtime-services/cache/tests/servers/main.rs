@@ -6,5 +6,6 @@ mod commands;
 mod connections;
 mod disruptions;
 mod near;
+mod resizing;
 #[path = "../support/mod.rs"]
 mod support;

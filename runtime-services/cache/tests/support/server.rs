@@ -58,7 +58,8 @@ impl Server {
              cluster-allow-replica-migration no\ncluster-require-full-coverage no\n\
              repl-diskless-sync-delay 0\nenable-debug-command local\n\
              requirepass {PASSWORD}\nmasterauth {PASSWORD}\n\
-             user app on >{PASSWORD} ~* &* +@all -@admin -@dangerous +info +cluster|nodes\n"
+             user app on >{PASSWORD} ~* &* +@all -@admin -@dangerous +info +cluster|nodes \
+             +cluster|slots +cluster|shards +cluster|info +cluster|keyslot\n"
         );
         fs::write(directory.0.join("server.conf"), config).unwrap();
         let mut process = Process::start(&mut command(), directory);

@@ -25,6 +25,20 @@ func main() {
 		waits(ctx, client)
 		equal(must(client.Del(ctx, "near-a", "near-b", "near-c", "hash").Result()), "4")
 	}
+	cluster(ctx)
+}
+
+func cluster(ctx context.Context) {
+	seed := must(redis.ParseURL(os.Getenv("REDIS_URL")))
+	client := redis.NewClusterClient(&redis.ClusterOptions{
+		Addrs: []string{seed.Addr}, Username: seed.Username, Password: seed.Password,
+		ReadOnly: true, ReadTimeout: time.Minute,
+	})
+	for _, key := range []string{"a", "b", "c"} {
+		must(client.Set(ctx, key, key, 0).Result())
+		equal(must(client.Get(ctx, key).Result()), key)
+		equal(must(client.MasterForKey(ctx, key)).Options().Addr == seed.Addr, "false")
+	}
 }
 
 func keys(ctx context.Context, client *redis.Client) {

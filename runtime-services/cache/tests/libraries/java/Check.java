@@ -3,6 +3,7 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.ScanArgs;
 import io.lettuce.core.ScanIterator;
 import io.lettuce.core.ScriptOutputType;
+import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.protocol.ProtocolVersion;
 import io.lettuce.core.pubsub.RedisPubSubAdapter;
 import java.util.Map;
@@ -17,6 +18,14 @@ public class Check {
       try (var client = RedisClient.create(System.getenv("REDIS_URL"))) {
         client.setOptions(ClientOptions.builder().protocolVersion(protocol).build());
         check(client);
+      }
+    }
+    try (var client = RedisClusterClient.create(System.getenv("REDIS_URL"))) {
+      var commands = client.connect().sync();
+      equal(client.getPartitions().size(), "3");
+      for (var key : new String[] {"a", "b", "c"}) {
+        commands.set(key, key);
+        equal(commands.get(key), key);
       }
     }
   }

@@ -43,3 +43,16 @@ for (const protocol of [2, 3]) {
   assert.equal(await client.del("near-a", "near-b", "near-c", "hash"), 4);
   await Promise.all([client.quit(), subscriber.quit()]);
 }
+
+const { hostname, port, username, password } = new URL(process.env.REDIS_URL);
+for (const scaleReads of ["master", "all"]) {
+  const options = { scaleReads, slotsRefreshTimeout: 60_000, redisOptions: { username, password } };
+  const cluster = new Redis.Cluster([{ host: hostname, port: Number(port) }], options);
+  cluster.on("error", assert.ifError);
+  for (const key of ["a", "b", "c"]) {
+    await cluster.set(key, key);
+    assert.equal(await cluster.get(key), key);
+  }
+  assert.equal(cluster.nodes("master").length, 3);
+  await cluster.quit();
+}
