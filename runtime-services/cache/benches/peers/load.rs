@@ -35,6 +35,12 @@ pub(crate) struct Sequence {
     exchanges: Vec<(String, String)>,
 }
 
+/// Open connections.
+pub(crate) struct Clients {
+    poll: Poll,
+    clients: Vec<Client>,
+}
+
 struct Client {
     stream: TcpStream,
     expected: Vec<u8>,
@@ -49,6 +55,16 @@ pub(crate) fn store_keys(address: SocketAddr) {
     let mut connection = Connection::open(address);
     for key in 0..KEYS {
         connection.expect(&set(key), "+OK");
+    }
+}
+
+/// Reads each key once, so that a near cache has all of them.
+pub(crate) fn read_keys(address: SocketAddr) {
+    let mut connection = Connection::open(address);
+    let reads: Vec<_> = (0..KEYS).map(|key| format!("GET near{key}")).collect();
+    for pipeline in reads.chunks(100) {
+        let values = vec!["x".repeat(VALUE_BYTES); pipeline.len()];
+        connection.expect(&pipeline.join(";"), &values.join(";"));
     }
 }
 
@@ -76,11 +92,15 @@ impl Sequence {
         Self { load, exchanges }
     }
 
-    /// Returns the number of replies. Each one is compared with the expected reply.
-    pub(crate) fn run(&self, address: SocketAddr, duration: Duration) -> u32 {
-        let mut poll = Poll::new().unwrap();
+    pub(crate) fn connect(&self, address: SocketAddr) -> Clients {
+        let poll = Poll::new().unwrap();
         let clients = (0..self.load.connections).map(|index| Client::new(address, &poll, index));
-        let mut clients: Vec<_> = clients.collect();
+        let clients = clients.collect();
+        Clients { poll, clients }
+    }
+
+    /// Returns the number of replies. Each one is compared with the expected reply.
+    pub(crate) fn run(&self, Clients { poll, clients }: &mut Clients, duration: Duration) -> u32 {
         let start = rand::random_range(0..SEQUENCE);
         let mut exchanges = self.exchanges.iter().cycle().skip(start);
         let (mut count, mut request) = (0, Vec::new());

@@ -1,4 +1,4 @@
-//! `cargo xtask bench cache`: the proxy beside nutcracker and a direct connection.
+//! `cargo xtask bench cache`: the proxy beside nutcracker, Envoy and a direct connection.
 //!
 //! nutcracker cannot follow a cluster, so all use one node that has all slots. The contestants take
 //! turns in short runs, and each figure is the median of the rounds.
@@ -6,13 +6,16 @@
 #![allow(clippy::unwrap_used)]
 
 mod delay;
+mod envoy;
 mod load;
 #[path = "../../tests/support/mod.rs"]
 mod support;
+mod tables;
 
 use std::{
     fs,
     net::{SocketAddr, TcpStream},
+    path::Path,
     process::Command,
     time::{Duration, Instant},
 };
@@ -27,23 +30,40 @@ use support::{
     until,
 };
 
-const RUN: Duration = Duration::from_millis(700);
+/// Variables for a shorter or longer benchmark. With the defaults it takes three and a half minutes.
+const ROUNDS: (&str, usize) = ("ORLOP_BENCH_ROUNDS", 5);
+const RUN_MILLIS: (&str, usize) = ("ORLOP_BENCH_RUN_MILLIS", 500);
 const NETWORK_DELAY: Duration = Duration::from_millis(1);
-const HEADER: &str = "\
-| requests | keys | connections | pipeline | direct | nutcracker | orlop-cache | with near cache |
-|---|---|---:|---:|---:|---:|---:|---:|";
 
 /// Result of one run.
 #[derive(Clone, Copy)]
 struct Run {
+    requests: f64,
     cpu_micros: f64,
     rate: f64,
 }
 
-/// Runs of the direct connection, nutcracker, and the proxy without and with its near cache.
-type Round = [Run; 4];
+/// One run of each contestant.
+struct Round {
+    direct: Run,
+    nutcracker: Run,
+    envoy: Run,
+    /// The proxy without its near cache.
+    plain: Run,
+    near: Run,
+    /// Requests that the near cache has answered.
+    hits: f64,
+}
+
+struct Measurement {
+    load: Load,
+    rounds: Vec<Round>,
+}
 
 fn main() {
+    let envoy = envoy::program();
+    let version = Command::new(&envoy).arg("--version").output().unwrap();
+    println!("{}", String::from_utf8_lossy(&version.stdout).trim());
     let server = Server::start(true);
     server.run("CLUSTER ADDSLOTSRANGE 0 16383");
     until("the node serves", || {
@@ -59,63 +79,71 @@ fn main() {
     let kinds = [(0, false), (100, false), (0, true), (10, true)];
     let loads =
         kinds.map(|(writes, is_zipf)| [1, 16].map(|depth| load(writes, is_zipf, 50, depth)));
-    let local = measure(&server, server.address, loads.as_flattened());
-    print(
-        "CPU time of one request in µs, on loopback",
-        &local,
-        2,
-        |run| run.cpu_micros,
-    );
-    print("Requests per second, on loopback", &local, 0, |run| {
-        run.rate
-    });
+    let local = measure(&server, server.address, &envoy, loads.as_flattened());
+    let title = "CPU time of one request in µs, on loopback";
+    tables::contestants(title, &local, 2, |run| run.cpu_micros);
+    tables::hits(&local);
+    let title = "Requests per second, on loopback";
+    tables::contestants(title, &local, 0, |run| run.rate);
+
     let loads = [
         load(0, true, 50, 1),
-        load(10, true, 50, 1),
+        load(0, true, 50, 16),
+        load(0, true, 10, 1),
+        load(0, true, 10, 16),
         load(0, true, 4, 1),
+        load(10, true, 50, 1),
     ];
-    let remote = measure(&server, delay::start(server.address, NETWORK_DELAY), &loads);
-    print(
-        "Requests per second, with 1 ms to the server",
-        &remote,
-        0,
-        |run| run.rate,
-    );
+    let delayed = delay::start(server.address, NETWORK_DELAY);
+    let remote = measure(&server, delayed, &envoy, &loads);
+    let title = "Requests per second, with 1 ms to the server";
+    tables::contestants(title, &remote, 0, |run| run.rate);
 }
 
-fn measure(server: &Server, address: SocketAddr, loads: &[Load]) -> Vec<(Load, Vec<Round>)> {
-    let (nutcracker, nutcracker_address) = nutcracker(address);
+fn measure(server: &Server, address: SocketAddr, envoy: &Path, loads: &[Load]) -> Vec<Measurement> {
+    let mut peers = [nutcracker(address), envoy::start(envoy, address)];
+    for (process, address) in &mut peers {
+        until("the other proxy listens", || {
+            assert!(!process.has_ended());
+            TcpStream::connect_timeout(address, DEADLINE).is_ok()
+        });
+    }
+    let [nutcracker, envoy] = peers;
     let plain = Proxy::start(address, json!({}));
     let near = Proxy::start(address, near_cache(1000));
-    let contestants = [
-        (&server.process, address),
-        (&nutcracker, nutcracker_address),
-        (&plain.process, plain.address),
-        (&near.process, near.address),
-    ];
     let results = loads.iter().map(|load| {
-        let warming = Load {
-            writes: 0,
-            is_zipf: false,
-            connections: 50,
-            pipeline: 16,
-        };
-        Sequence::new(warming).run(near.address, RUN);
+        load::read_keys(near.address);
         let sequence = Sequence::new(*load);
-        let rounds = (0..number("ORLOP_BENCH_ROUNDS", 5)).map(|_| {
-            contestants.map(|(process, address)| {
-                let (cpu, start) = (cpu_time(process), Instant::now());
-                let requests = f64::from(sequence.run(address, RUN));
-                Run {
-                    rate: requests / start.elapsed().as_secs_f64(),
-                    cpu_micros: cpu_time(process).saturating_sub(cpu).as_secs_f64() * 1e6
-                        / requests,
-                }
-            })
+        let rounds = (0..number(ROUNDS.0, ROUNDS.1)).map(|_| {
+            let hits = near.reads("Hit");
+            Round {
+                direct: run(&sequence, &server.process, address),
+                nutcracker: run(&sequence, &nutcracker.0, nutcracker.1),
+                envoy: run(&sequence, &envoy.0, envoy.1),
+                plain: run(&sequence, &plain.process, plain.address),
+                near: run(&sequence, &near.process, near.address),
+                hits: u32::try_from(near.reads("Hit") - hits).unwrap().into(),
+            }
         });
-        (*load, rounds.collect())
+        Measurement {
+            load: *load,
+            rounds: rounds.collect(),
+        }
     });
     results.collect()
+}
+
+/// Opening and closing the connections is not measured.
+fn run(sequence: &Sequence, process: &Process, address: SocketAddr) -> Run {
+    let duration = Duration::from_millis(number(RUN_MILLIS.0, RUN_MILLIS.1).try_into().unwrap());
+    let mut clients = sequence.connect(address);
+    let (cpu, start) = (cpu_time(process), Instant::now());
+    let requests = f64::from(sequence.run(&mut clients, duration));
+    Run {
+        requests,
+        rate: requests / start.elapsed().as_secs_f64(),
+        cpu_micros: cpu_time(process).saturating_sub(cpu).as_secs_f64() * 1e6 / requests,
+    }
 }
 
 fn nutcracker(server: SocketAddr) -> (Process, SocketAddr) {
@@ -130,11 +158,7 @@ fn nutcracker(server: SocketAddr) -> (Process, SocketAddr) {
     let mut command = Command::new("/usr/sbin/nutcracker");
     command.args(["--conf-file", "nutcracker.yml", "--stats-addr", "127.0.0.1"]);
     command.args(["--stats-port", &free_port().to_string()]);
-    let process = Process::start(&mut command, directory);
-    until("nutcracker listens", || {
-        TcpStream::connect_timeout(&address, DEADLINE).is_ok()
-    });
-    (process, address)
+    (Process::start(&mut command, directory), address)
 }
 
 /// Time that all threads of the process have run, also in the kernel.
@@ -145,37 +169,4 @@ fn cpu_time(process: &Process) -> Duration {
         threads.filter_map(|t| fs::read_to_string(t.unwrap().path().join("schedstat")).ok());
     let nanos = texts.map(|text| text.split(' ').next().unwrap().parse::<u64>().unwrap());
     Duration::from_nanos(nanos.sum())
-}
-
-/// Prints medians. The ratio to nutcracker is taken within each round.
-fn print(title: &str, results: &[(Load, Vec<Round>)], digits: usize, figure: fn(Run) -> f64) {
-    println!("\n{title}, with the ratio to nutcracker:\n\n{HEADER}");
-    for (load, rounds) in results {
-        let cells = [0, 1, 2, 3].map(|index| {
-            let value = median(rounds.iter().map(|round| figure(round[index])));
-            let ratio = median(
-                rounds
-                    .iter()
-                    .map(|round| figure(round[index]) / figure(round[1])),
-            );
-            match index {
-                1 => format!("{value:.digits$}"),
-                _ => format!("{value:.digits$} ({ratio:.2})"),
-            }
-        });
-        let requests = match load.writes {
-            0 => "GET".to_owned(),
-            100 => "SET".to_owned(),
-            writes => format!("{writes} % SET"),
-        };
-        let keys = if load.is_zipf { "Zipf" } else { "uniform" };
-        let (connections, pipeline, cells) = (load.connections, load.pipeline, cells.join(" | "));
-        println!("| {requests} | {keys} | {connections} | {pipeline} | {cells} |");
-    }
-}
-
-fn median(values: impl Iterator<Item = f64>) -> f64 {
-    let mut values: Vec<_> = values.collect();
-    values.sort_by(f64::total_cmp);
-    values[values.len() / 2]
 }
