@@ -17,6 +17,8 @@ images:
   worker: orlop.dev/orlop-worker:0.1.0
   # -- Image of the API runtime.
   api: orlop.dev/orlop-api:0.1.0
+  # -- Image of the proxies of CacheTiers that declare no image for them.
+  cache: orlop.dev/orlop-cache:0.1.0
   # -- Always, IfNotPresent or Never, for the operator's pod.
   pullPolicy: IfNotPresent
   # -- Names of Secrets in the release's namespace with credentials for the operator's registry.
@@ -74,7 +76,7 @@ metrics:
     # -- Labels by which Prometheus selects it.
     labels: {}
   podMonitor:
-    # -- Create PodMonitors for the edges, APIs, workers, brokers and services of applications.
+    # -- Create PodMonitors for the edges, APIs, workers, brokers, cache proxies and services of applications.
     enabled: false
     # -- Interval of their requests.
     interval: 30s

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     api::Api,
     cache_tier::CacheClass,
+    cdn::ApiCdn,
     pod::{ContainerOptions, CpuScale, ServiceTemplate},
     release::ReleaseRecord,
     rules,
@@ -58,6 +59,10 @@ use crate::{
         "rule": "has(self.api) || !has(self.classes)",
         "message": "`classes` must not be set without `api`"
     },
+    {
+        "rule": "has(self.api) || !has(self.cdn)",
+        "message": "`cdn` must not be set without `api`"
+    },
     rules::scale_or_replicas(),
     rules::scale_needs_cpu("has(self.api)")
 ]))]
@@ -87,6 +92,11 @@ pub struct AppServiceSpec {
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
     )]
     pub classes: Vec<CacheClass>,
+
+    /// If it is set, the responses of the API have surrogate keys, which start with the name of the
+    /// AppService. An AppPlatform derives it from `cdn` of the routes. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cdn: Option<ApiCdn>,
 
     #[serde(flatten)]
     pub template: ServiceTemplate,

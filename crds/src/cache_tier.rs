@@ -1,9 +1,12 @@
 //! CacheTier: a Valkey Cluster.
 
+mod proxy;
+
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use self::proxy::{CacheProxy, NearCache};
 use crate::{
     Duration, Quantity,
     pod::{PodOptions, Resources},
@@ -34,9 +37,14 @@ pub struct CacheTierSpec {
     /// Valkey Cluster.
     pub valkey: Valkey,
 
+    /// Proxy that presents the cluster as one plain server. Default: 2 pods, but no proxy for a
+    /// cache that was created before Orlop had one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub proxy: Option<CacheProxy>,
+
     /// Whether one zone may contain half of the primaries or more. This cannot be avoided with 1, 2
     /// or 4 shards in three zones, and the loss of such a zone stops the whole cache until the zone
-    /// is back. With `Refuse`, such a cache does not start. Default: `Refuse`.
+    /// is back. With `Refuse`, a cache does not start with or change to such a size. Default: `Refuse`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub zone_majority: Option<ZoneMajority>,
 
@@ -47,7 +55,7 @@ pub struct CacheTierSpec {
         length(max = 64),
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
     )]
-    pub classes: Vec<CacheClass>,
+    pub classes: Vec<TierClass>,
 
     /// Whether entries and credentials stay when this object is deleted. A new object with the same
     /// name uses them again. Default: `Keep`.
@@ -82,11 +90,6 @@ pub enum ZoneMajority {
 /// Valkey Cluster of `shards` primaries, each with `replicasPerShard` replicas.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(extend("x-kubernetes-validations" = [
-    rules::immutable("shards", &Valkey::DEFAULT_SHARDS.to_string(), "cache"),
-    rules::immutable("replicasPerShard", &Valkey::DEFAULT_REPLICAS_PER_SHARD.to_string(), "cache"),
-    rules::immutable_quantity("storage", Valkey::DEFAULT_STORAGE, "cache")
-]))]
 pub struct Valkey {
     /// Container image that is compatible with the official one, version 8 or newer. Default: the
     /// image that Orlop provides.
@@ -94,13 +97,14 @@ pub struct Valkey {
     #[schemars(length(min = 1, max = 512), regex(pattern = rules::IMAGE))]
     pub image: Option<String>,
 
-    /// Number of shards, over which the keys are distributed. It cannot be changed. Default: 3.
+    /// Number of shards, over which the keys are distributed. A change moves keys while the cache
+    /// is in use. Default: 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 16))]
     pub shards: Option<i32>,
 
     /// Number of replicas of each primary. Without a replica, the keys of a shard are not available
-    /// while its node is down. It cannot be changed. Default: 1.
+    /// while its node is down. Default: 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 3))]
     pub replicas_per_shard: Option<i32>,
@@ -110,8 +114,8 @@ pub struct Valkey {
     #[schemars(extend("x-kubernetes-validations" = rules::quantity_between("16Mi", "256Gi")))]
     pub memory: Option<Quantity>,
 
-    /// Size of the volume of each node. A new cache needs at least 3 times `memory`. The size
-    /// cannot be changed. Default: 3 times `memory`, but at least 1Gi.
+    /// Size of the volume of each node. A new cache needs at least 3 times `memory`. The size can
+    /// grow if the storage class allows it. Default: 3 times `memory`, but at least 1Gi.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::quantity_between("64Mi", "16Ti")))]
     pub storage: Option<Quantity>,
@@ -214,6 +218,18 @@ pub struct CacheClass {
     pub ttl: Duration,
 }
 
+/// Class of keys, and its use of the near cache.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TierClass {
+    #[serde(flatten)]
+    pub class: CacheClass,
+    /// Lets the proxy answer reads of these keys from its memory. Default: each read goes to a
+    /// node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub near_cache: Option<NearCache>,
+}
+
 crate::status! {
     /// Last observed state and recorded decisions.
     pub struct CacheTierStatus {
@@ -224,7 +240,7 @@ crate::status! {
             extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
         )]
         pub nodes: Vec<CacheNode>,
-        /// Decisions about the formation of the cluster. They are recorded before a node gets any key.
+        /// Decisions about the nodes of the cluster. They are recorded before a node gets any key.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub formation: Option<CacheFormation>,
         /// Address inside the cluster, without credentials.
@@ -239,7 +255,7 @@ crate::status! {
     }
 }
 
-/// Creation of the cluster.
+/// Nodes that belong to the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CacheFormation {
@@ -248,6 +264,10 @@ pub struct CacheFormation {
     /// Index of the first primary of each shard, counted from 0.
     #[schemars(length(max = 16))]
     pub primaries: Vec<i32>,
+    /// Number of replicas of each primary, including those that are still to be removed. If absent,
+    /// `effective.replicasPerShard` applies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replicas_per_shard: Option<i32>,
 }
 
 /// Whether the cluster has been complete.
@@ -275,6 +295,12 @@ pub struct CacheNode {
     /// Zone of the node. Absent if it is unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub zone: Option<String>,
+    /// Number of hash slots of a primary, out of 16,384.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub slots: Option<i32>,
+    /// Configuration epoch of a primary. It grows with each failover and each move of slots.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub epoch: Option<i64>,
     /// Whether the node answers as a member of the cluster.
     pub ready: bool,
 }
@@ -287,16 +313,19 @@ pub enum CacheRole {
     Replica,
 }
 
-/// Values in use, including the defaults and the values that cannot be changed.
+/// Values in use, including the defaults.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EffectiveCache {
     /// Container image of the nodes.
     pub image: String,
-    /// Number of shards.
+    /// Number of shards. It changes when a resizing is complete.
     pub shards: i32,
-    /// Number of replicas of each primary.
+    /// Number of replicas of each primary. It changes when a resizing is complete.
     pub replicas_per_shard: i32,
+    /// Number of pods of the proxy. Absent for a cache that was created without a proxy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub proxy_replicas: Option<i32>,
     /// Maximum size of the keys and values of each node.
     pub memory: Quantity,
     /// Size of the volume of each node.

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Duration, Quantity,
+    cdn::Cdn,
     pod::{NodeLabelValue, PodOptions, Resources},
     rules,
 };
@@ -14,6 +15,10 @@ use crate::{
 /// Requests that the edge forwards to the component.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = [{
+    "rule": "!has(self.cdn) || !has(self.protocol) || self.protocol != 'GRPC'",
+    "message": "`cdn` must not be set with the protocol GRPC"
+}]))]
 pub struct Route {
     /// Name of the route, unique in the component.
     #[schemars(length(min = 1, max = 20), regex(pattern = rules::LABEL))]
@@ -44,12 +49,16 @@ pub struct Route {
     pub timeout: Option<Duration>,
     /// `None`: each part of a response is sent to the client at once. `Responses`: the edge accepts
     /// up to 256 KiB of a response before the client reads it, so that slow clients occupy the
-    /// service for a shorter time. Default: `None`.
+    /// service for a shorter time. With `cdn.edgeTtl` it is always `Responses`. Default: `None`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub buffering: Option<Buffering>,
     /// Access for web pages from other origins. Default: `cors` of the edge.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cors: Option<Cors>,
+    /// Caching of the responses in a CDN and in the edge. Default: none, and the headers of the
+    /// component apply.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cdn: Option<Cdn>,
 }
 
 impl Route {
@@ -74,7 +83,16 @@ impl Route {
 
     #[must_use]
     pub fn buffering(&self) -> Buffering {
+        // nginx stores only buffered responses.
+        if self.is_cached_at_edge() {
+            return Buffering::Responses;
+        }
         self.buffering.unwrap_or(Buffering::None)
+    }
+
+    #[must_use]
+    pub fn is_cached_at_edge(&self) -> bool {
+        self.cdn.as_ref().is_some_and(|cdn| cdn.edge_ttl.is_some())
     }
 }
 

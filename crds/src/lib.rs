@@ -15,6 +15,7 @@ pub mod app_service;
 pub mod broker_tier;
 pub mod cache_tier;
 pub mod cause;
+pub mod cdn;
 pub mod condition;
 pub mod database_tier;
 mod definition;

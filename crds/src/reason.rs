@@ -21,6 +21,7 @@ pub enum Reason {
     ConfigMissing,
     DataConflict,
     TooFewZones,
+    ResizeBlocked,
     VolumePending,
     Unschedulable,
     DiskFull,
@@ -52,7 +53,7 @@ pub enum Reason {
 }
 
 impl Reason {
-    pub const ALL: [Self; 37] = [
+    pub const ALL: [Self; 38] = [
         Self::NameTaken,
         Self::InvalidSpec,
         Self::ApplyFailed,
@@ -62,6 +63,7 @@ impl Reason {
         Self::ConfigMissing,
         Self::DataConflict,
         Self::TooFewZones,
+        Self::ResizeBlocked,
         Self::VolumePending,
         Self::Unschedulable,
         Self::DiskFull,
@@ -104,6 +106,7 @@ impl Reason {
             Self::ConfigMissing => "ConfigMissing",
             Self::DataConflict => "DataConflict",
             Self::TooFewZones => "TooFewZones",
+            Self::ResizeBlocked => "ResizeBlocked",
             Self::VolumePending => "VolumePending",
             Self::Unschedulable => "Unschedulable",
             Self::DiskFull => "DiskFull",
@@ -159,6 +162,9 @@ impl Reason {
             }
             Self::TooFewZones => {
                 "a zone would contain half of the primaries of a cache or more, or two nodes of one shard"
+            }
+            Self::ResizeBlocked => {
+                "a cache serves requests, but cannot change to the declared number of shards"
             }
             Self::VolumePending => "a volume cannot be created, bound or attached",
             Self::Unschedulable => {
@@ -228,6 +234,7 @@ impl Reason {
             Self::TooFewZones => {
                 "declare 3 or at least 5 shards, add zones, or set `zoneMajority: Allow`"
             }
+            Self::ResizeBlocked => "raise `memory`, or set `shards` to its earlier value",
             Self::VolumePending => {
                 "check the storage class and its capacity, and that the volume's zone has nodes"
             }
@@ -309,6 +316,7 @@ impl Reason {
             Self::QuotaExceeded
                 | Self::ConfigMissing
                 | Self::TooFewZones
+                | Self::ResizeBlocked
                 | Self::VolumePending
                 | Self::Unschedulable
                 | Self::DiskFull

@@ -45,7 +45,7 @@ spec:
                   Classes of keys with their time to live. The types of an API refer to them. The class with
                   the longest matching prefix applies. Default: none.
                 items:
-                  description: Class of keys with the same prefix and time to live.
+                  description: Class of keys, and its use of the near cache.
                   properties:
                     name:
                       description: Name of the class, unique in the cache.
@@ -53,6 +53,30 @@ spec:
                       minLength: 1
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                       type: string
+                    nearCache:
+                      description: |-
+                        Lets the proxy answer reads of these keys from its memory. Default: each read goes to a
+                        node.
+                      properties:
+                        stale:
+                          description: |-
+                            Time for which the proxy returns an outdated value while it reads the new one. It adds to
+                            `proxy.maxAge`. Default: none.
+                          maxLength: 32
+                          pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be at least 1ms and at most 1h
+                            rule: duration(self) >= duration('1ms') && duration(self) <= duration('1h')
+                        ttl:
+                          description: "Time after which the proxy reads an unchanged value again. Default: `ttl` of the class."
+                          maxLength: 32
+                          pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be at least 100ms and at most 8760h
+                            rule: duration(self) >= duration('100ms') && duration(self) <= duration('8760h')
+                      type: object
                     prefix:
                       description: Prefix of the keys, for example `product:`.
                       maxLength: 64
@@ -118,6 +142,90 @@ spec:
                   rule: >-
                     self.all(key, key.size() <= 317 &&
                     key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              proxy:
+                description: |-
+                  Proxy that presents the cluster as one plain server. Default: 2 pods, but no proxy for a
+                  cache that was created before Orlop had one.
+                properties:
+                  image:
+                    description: "Container image. Default: the image that Orlop provides."
+                    maxLength: 512
+                    minLength: 1
+                    pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
+                    type: string
+                  maxAge:
+                    description: "Longest time for which the near cache returns a value after it was replaced. Default: 1s."
+                    maxLength: 32
+                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be at least 100ms and at most 1m
+                      rule: duration(self) >= duration('100ms') && duration(self) <= duration('1m')
+                  memory:
+                    description: "Size of the near cache of each pod. Only classes with `nearCache` use it. Default: 64Mi."
+                    maxLength: 20
+                    minimum: 0.0
+                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: must be at least 1Mi and at most 16Gi
+                      rule: >-
+                        quantity(string(self)).compareTo(quantity('1Mi')) >= 0 &&
+                        quantity(string(self)).compareTo(quantity('16Gi')) <= 0
+                  replicas:
+                    description: |-
+                      Number of pods. With 0, the address of the cache leads to the nodes, and clients must
+                      support Redis Cluster. Default: 2.
+                    format: int32
+                    maximum: 16.0
+                    minimum: 0.0
+                    type: integer
+                  resources:
+                    description: |-
+                      CPU and memory of each pod. Default: requests of 20m CPU and of 32Mi plus the near cache,
+                      and a memory limit of 384Mi plus the near cache.
+                    properties:
+                      limits:
+                        description: |-
+                          Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
+                          memory limit. Default: none.
+                        properties:
+                          cpu:
+                            description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                            maxLength: 20
+                            minimum: 0.0
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                            maxLength: 20
+                            minimum: 0.0
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            x-kubernetes-int-or-string: true
+                        type: object
+                      requests:
+                        description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                        properties:
+                          cpu:
+                            description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                            maxLength: 20
+                            minimum: 0.0
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                            maxLength: 20
+                            minimum: 0.0
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            x-kubernetes-int-or-string: true
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: "`requests.cpu` must be less than or equal to `limits.cpu`"
+                      rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
+                    - message: "`requests.memory` must be less than or equal to `limits.memory`"
+                      rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                type: object
               tolerations:
                 description: "Taints that the pods tolerate. Default: none."
                 items:
@@ -205,7 +313,7 @@ spec:
                   replicasPerShard:
                     description: |-
                       Number of replicas of each primary. Without a replica, the keys of a shard are not available
-                      while its node is down. It cannot be changed. Default: 1.
+                      while its node is down. Default: 1.
                     format: int32
                     maximum: 3.0
                     minimum: 0.0
@@ -257,15 +365,17 @@ spec:
                     - message: "`requests.memory` must be less than or equal to `limits.memory`"
                       rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                   shards:
-                    description: "Number of shards, over which the keys are distributed. It cannot be changed. Default: 3."
+                    description: |-
+                      Number of shards, over which the keys are distributed. A change moves keys while the cache
+                      is in use. Default: 3.
                     format: int32
                     maximum: 16.0
                     minimum: 1.0
                     type: integer
                   storage:
                     description: |-
-                      Size of the volume of each node. A new cache needs at least 3 times `memory`. The size
-                      cannot be changed. Default: 3 times `memory`, but at least 1Gi.
+                      Size of the volume of each node. A new cache needs at least 3 times `memory`. The size can
+                      grow if the storage class allows it. Default: 3 times `memory`, but at least 1Gi.
                     maxLength: 20
                     minimum: 0.0
                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -276,18 +386,11 @@ spec:
                         quantity(string(self)).compareTo(quantity('64Mi')) >= 0 &&
                         quantity(string(self)).compareTo(quantity('16Ti')) <= 0
                 type: object
-                x-kubernetes-validations:
-                - message: "`shards` of an existing cache cannot be changed; create another cache"
-                  rule: "(has(self.shards) ? self.shards : 3) == (has(oldSelf.shards) ? oldSelf.shards : 3)"
-                - message: "`replicasPerShard` of an existing cache cannot be changed; create another cache"
-                  rule: "(has(self.replicasPerShard) ? self.replicasPerShard : 1) == (has(oldSelf.replicasPerShard) ? oldSelf.replicasPerShard : 1)"
-                - message: "`storage` of an existing cache cannot be changed; create another cache"
-                  rule: "quantity(has(self.storage) ? string(self.storage) : '1Gi').compareTo(quantity(has(oldSelf.storage) ? string(oldSelf.storage) : '1Gi')) == 0"
               zoneMajority:
                 description: |-
                   Whether one zone may contain half of the primaries or more. This cannot be avoided with 1, 2
                   or 4 shards in three zones, and the loss of such a zone stops the whole cache until the zone
-                  is back. With `Refuse`, such a cache does not start. Default: `Refuse`.
+                  is back. With `Refuse`, a cache does not start with or change to such a size. Default: `Refuse`.
                 enum:
                 - Refuse
                 - Allow
@@ -338,6 +441,7 @@ spec:
                     - ConfigMissing
                     - DataConflict
                     - TooFewZones
+                    - ResizeBlocked
                     - VolumePending
                     - Unschedulable
                     - DiskFull
@@ -457,12 +561,18 @@ spec:
                     minimum: 0.0
                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                     x-kubernetes-int-or-string: true
+                  proxyReplicas:
+                    description: >-
+                      Number of pods of the proxy. Absent for a cache that was created without a
+                      proxy.
+                    format: int32
+                    type: integer
                   replicasPerShard:
-                    description: Number of replicas of each primary.
+                    description: Number of replicas of each primary. It changes when a resizing is complete.
                     format: int32
                     type: integer
                   shards:
-                    description: Number of shards.
+                    description: Number of shards. It changes when a resizing is complete.
                     format: int32
                     type: integer
                   storage:
@@ -492,8 +602,8 @@ spec:
                 type: string
               formation:
                 description: >-
-                  Decisions about the formation of the cluster. They are recorded before a node
-                  gets any key.
+                  Decisions about the nodes of the cluster. They are recorded before a node gets
+                  any key.
                 properties:
                   phase:
                     description: Whether the cluster has been complete.
@@ -508,6 +618,12 @@ spec:
                       type: integer
                     maxItems: 16
                     type: array
+                  replicasPerShard:
+                    description: |-
+                      Number of replicas of each primary, including those that are still to be removed. If absent,
+                      `effective.replicasPerShard` applies.
+                    format: int32
+                    type: integer
                 required:
                 - phase
                 - primaries
@@ -517,6 +633,12 @@ spec:
                 items:
                   description: State of one node.
                   properties:
+                    epoch:
+                      description: >-
+                        Configuration epoch of a primary. It grows with each failover and each move of
+                        slots.
+                      format: int64
+                      type: integer
                     name:
                       description: Name of the StatefulSet of the node.
                       type: string
@@ -531,6 +653,10 @@ spec:
                       type: string
                     shard:
                       description: Number of the shard, counted from 0.
+                      format: int32
+                      type: integer
+                    slots:
+                      description: Number of hash slots of a primary, out of 16,384.
                       format: int32
                       type: integer
                     zone:

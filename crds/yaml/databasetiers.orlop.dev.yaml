@@ -273,6 +273,7 @@ spec:
                     - ConfigMissing
                     - DataConflict
                     - TooFewZones
+                    - ResizeBlocked
                     - VolumePending
                     - Unschedulable
                     - DiskFull

@@ -27,7 +27,7 @@
 - alert: OrlopTargetDown
   expr: |-
     min by (namespace, application, component) (
-      up{job=~"orlop-(api|broker|edge|service|worker)", ${watched}}
+      up{job=~"orlop-(api|broker|cache|edge|service|worker)", ${watched}}
     ) == 0
   for: ${forSeconds}s
   labels: {severity: warning}

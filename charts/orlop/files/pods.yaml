@@ -12,6 +12,10 @@ broker:
     path: /metrics/detailed
     params:
       family: [queue_coarse_metrics, queue_consumer_count, queue_delivery_metrics]
+cache:
+  ownerKind: CacheTier
+  # Only the proxies have this port.
+  endpoint: {port: health}
 edge:
   ownerKind: AppPlatform
   endpoint: {port: metrics}

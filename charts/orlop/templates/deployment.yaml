@@ -58,7 +58,7 @@ spec:
         - --watch-namespace={{ . }}
         {{- end }}
         env:
-        {{- range $name := list "edge" "postgres" "rabbitmq" "valkey" "worker" "api" }}
+        {{- range $name := list "edge" "postgres" "rabbitmq" "valkey" "worker" "api" "cache" }}
         - name: ORLOP_{{ upper $name }}_IMAGE
           value: {{ get $.Values.images $name }}
         {{- end }}

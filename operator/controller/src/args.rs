@@ -86,6 +86,10 @@ pub struct ImageArgs {
     /// Image of the API runtime
     #[arg(long = "api-image", env = "ORLOP_API_IMAGE", default_value = "")]
     pub api: String,
+
+    /// Image of the cache proxy
+    #[arg(long = "cache-image", env = "ORLOP_CACHE_IMAGE", default_value = "")]
+    pub cache: String,
 }
 
 impl From<ImageArgs> for Images {
@@ -97,6 +101,7 @@ impl From<ImageArgs> for Images {
             valkey,
             worker,
             api,
+            cache,
         } = args;
         Self {
             edge,
@@ -105,6 +110,7 @@ impl From<ImageArgs> for Images {
             valkey,
             worker,
             api,
+            cache,
         }
     }
 }

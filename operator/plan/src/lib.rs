@@ -54,6 +54,7 @@ pub struct Images {
     pub valkey: String,
     pub worker: String,
     pub api: String,
+    pub cache: String,
 }
 
 impl Images {
@@ -68,6 +69,7 @@ impl Images {
             valkey: image("valkey"),
             worker: image("worker"),
             api: image("api"),
+            cache: image("cache"),
         }
     }
 }

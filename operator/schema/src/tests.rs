@@ -203,24 +203,18 @@ fn immutable_fields_cannot_change_and_count_as_their_default_if_missing() {
             "CacheTier",
             json!({"valkey": {}}),
             json!({"valkey": {"shards": 4}}),
-            true,
-        ),
-        (
-            "CacheTier",
-            json!({"valkey": {}}),
-            json!({"valkey": {"shards": 3}}),
             false,
         ),
         (
             "CacheTier",
             json!({"valkey": {"replicasPerShard": 0}}),
             json!({"valkey": {}}),
-            true,
+            false,
         ),
         (
-            "CacheTier",
-            json!({"valkey": {"storage": "1024Mi"}}),
-            json!({"valkey": {}}),
+            "BrokerTier",
+            json!({"rabbitmq": {"storage": "1024Mi"}}),
+            json!({"rabbitmq": {}}),
             false,
         ),
         (

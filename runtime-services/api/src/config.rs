@@ -37,6 +37,12 @@ pub struct Args {
     /// URL of the broker: `amqp://user:password@host:port/vhost`.
     #[arg(long, env = api::AMQP_URL, hide_env_values = true)]
     pub amqp_url: Option<String>,
+    /// URL of the CDN's endpoint that purges by surrogate keys.
+    #[arg(long, env = api::PURGE_URL, hide_env_values = true)]
+    pub purge_url: Option<String>,
+    /// Token for that endpoint.
+    #[arg(long, env = api::PURGE_TOKEN, hide_env_values = true)]
+    pub purge_token: Option<String>,
     /// Format of the log.
     #[arg(long, value_enum, default_value_t = logs::Format::Json)]
     pub log_format: logs::Format,
@@ -55,6 +61,8 @@ pub struct Addresses {
     pub redis_url: Option<String>,
     pub redis_nodes: Option<String>,
     pub amqp_url: Option<String>,
+    pub purge_url: Option<String>,
+    pub purge_token: Option<String>,
 }
 
 impl Args {
@@ -67,6 +75,8 @@ impl Args {
             redis_url: self.redis_url.clone(),
             redis_nodes: self.redis_nodes.clone(),
             amqp_url: self.amqp_url.clone(),
+            purge_url: self.purge_url.clone(),
+            purge_token: self.purge_token.clone(),
         }
     }
 }

@@ -16,6 +16,7 @@ pub(crate) fn config() -> ApiConfig {
         schema: "shop".into(),
         types: serde_json::from_str(include_str!("../tests/fixtures/declared-types.json")).unwrap(),
         cache_classes: Vec::new(),
+        cdn: None,
         limits: ApiLimits::default(),
     }
 }

@@ -5,6 +5,7 @@
 //! starts and stops all parts.
 
 pub mod cache;
+mod cdn;
 pub mod config;
 pub mod events;
 #[cfg(test)]

@@ -12,6 +12,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
     cache::{self, Cache},
+    cdn::{self, Purger},
     config::{Addresses, Config},
     events::{self, Relay},
     http::{self, Api},
@@ -34,6 +35,7 @@ pub struct Service {
     background: Pool,
     cache: Cache,
     relay: Option<Relay>,
+    purger: Option<Purger>,
     metrics: Metrics,
 }
 
@@ -63,6 +65,7 @@ impl Service {
         metrics::register_pool(&mut registry, requests.clone());
         let cache = create_cache(&config, addresses, &mut registry)?;
         let relay = create_relay(&config, addresses, &background, &mut registry)?;
+        let purger = create_purger(&config, addresses, &mut registry)?;
 
         let health = Health::default();
         let telemetry = Server::bind(addresses.health, health.clone(), registry).await?;
@@ -79,6 +82,7 @@ impl Service {
             background,
             cache,
             relay,
+            purger,
             metrics,
         })
     }
@@ -110,13 +114,17 @@ impl Service {
         let telemetry = tokio::spawn(self.telemetry.run(ended.clone()));
         let settings = self.config.settings.clone();
 
-        let migration = migrate::migrate(&self.background, &settings.schema, &self.model);
+        let migration = migrate::migrate(&self.background, &settings, &self.model);
         match stop.run_until_cancelled(migration).await {
             Some(result) => result?,
             None => return Ok(()),
         }
         let relay = self.relay.as_ref().map(Relay::waker);
+        let purges = self.purger.as_ref().map(Purger::queue);
         let background = TaskTracker::new();
+        if let Some(purger) = self.purger {
+            background.spawn(purger.run(ended.clone()));
+        }
         spawn_background(
             &background,
             &settings,
@@ -133,6 +141,7 @@ impl Service {
             self.requests,
             self.cache,
             relay,
+            purges,
         );
         let api = Api::new(
             &self.config,
@@ -237,6 +246,31 @@ fn create_relay(
     };
     let metrics = events::Metrics::register(registry);
     Ok(Some(Relay::new(database.clone(), broker, metrics)?))
+}
+
+fn create_purger(
+    config: &Config,
+    addresses: &Addresses,
+    registry: &mut Registry,
+) -> anyhow::Result<Option<Purger>> {
+    let settings = &config.settings;
+    let Some(api::Cdn {
+        key_prefix,
+        purge: Some(format),
+    }) = &settings.cdn
+    else {
+        return Ok(None);
+    };
+    let (url, token) = (&addresses.purge_url, &addresses.purge_token);
+    let endpoint = cdn::Endpoint::new(*format, url.as_deref(), token.as_deref())?;
+    Ok(Some(Purger::new(
+        // A connection of its own, so that a long queue does not delay the cache monitor.
+        pool::new(&addresses.database, settings, 1)?,
+        endpoint,
+        cdn::Keys::new(key_prefix),
+        Duration::from_millis(settings.limits.request_millis.into()),
+        cdn::Metrics::register(registry),
+    )))
 }
 
 fn spawn_background(

@@ -23,6 +23,11 @@ pub const REDIS_NODES: &str = "REDIS_NODES";
 /// Environment variable with the address of the broker: `amqp://user:password@host:port/vhost`.
 /// Required if a type declares events.
 pub const AMQP_URL: &str = "AMQP_URL";
+/// Environment variable with the URL to which purge requests are sent. Required with
+/// [`Cdn::purge`].
+pub const PURGE_URL: &str = "CDN_PURGE_URL";
+/// Environment variable with the token of purge requests. Required with [`Cdn::purge`].
+pub const PURGE_TOKEN: &str = "CDN_PURGE_TOKEN";
 
 /// The configuration of one API.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -41,6 +46,9 @@ pub struct ApiConfig {
     /// Classes of the cache. Default: none, and nothing is cached.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cache_classes: Vec<CacheClass>,
+    /// Surrogate keys and purges. Default: none, and responses have no keys.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cdn: Option<Cdn>,
     /// Limits of requests. Default: see [`ApiLimits`].
     #[serde(default)]
     pub limits: ApiLimits,
@@ -56,6 +64,25 @@ pub struct CacheClass {
     pub prefix: String,
     /// Maximum lifetime of an entry, in seconds.
     pub ttl_seconds: u32,
+}
+
+/// Surrogate keys of the responses, and their purge after writes.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Cdn {
+    /// Key of all responses, and the start of all other keys.
+    pub key_prefix: String,
+    /// Format of the purge requests. Default: none, and nothing is purged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub purge: Option<PurgeFormat>,
+}
+
+/// Format of a purge request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub enum PurgeFormat {
+    Fastly,
+    Cloudflare,
 }
 
 /// Limits of requests and of the resources that they use.
@@ -119,6 +146,12 @@ impl ApiConfig {
                 "must be at most 60 lower-case letters, digits and underscores and start with a letter, not with `pg_`",
             );
         }
+        if self.cdn.as_ref().is_some_and(|it| !is_key(&it.key_prefix)) {
+            add(
+                "cdn.keyPrefix".into(),
+                "must be 1 to 63 lower-case letters, digits and dashes",
+            );
+        }
         let mut names = BTreeSet::new();
         for class in &self.cache_classes {
             let path = format!("cacheClasses[{}]", class.name);
@@ -165,6 +198,11 @@ fn is_base_path(path: &str) -> bool {
         })
 }
 
+fn is_key(key: &str) -> bool {
+    let is_plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+    (1..=63).contains(&key.len()) && key.bytes().all(is_plain)
+}
+
 fn is_schema(schema: &str) -> bool {
     schema.len() <= 60
         && !schema.starts_with("pg_")
@@ -185,6 +223,7 @@ mod tests {
             schema: "shop".into(),
             types: Vec::new(),
             cache_classes: Vec::new(),
+            cdn: None,
             limits: ApiLimits::default(),
         }
     }
@@ -200,6 +239,22 @@ mod tests {
                 "basePath",
                 "{bad}"
             );
+        }
+    }
+
+    #[test]
+    fn a_key_prefix_contains_no_separator_of_keys() {
+        let problems = |prefix: &str| {
+            let mut config = config("");
+            config.cdn = Some(Cdn {
+                key_prefix: prefix.into(),
+                purge: None,
+            });
+            config.validate().err()
+        };
+        assert_eq!(problems("shop-api"), None);
+        for bad in ["", "a b", "a,b", "a:b", "a\n"] {
+            assert_eq!(problems(bad).unwrap()[0].path, "cdn.keyPrefix", "{bad}");
         }
     }
 

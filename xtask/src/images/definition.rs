@@ -289,6 +289,7 @@ pub(super) mod tests {
             names,
             [
                 "orlop-api",
+                "orlop-cache",
                 "orlop-edge",
                 "orlop-fixture-mailer",
                 "orlop-fixture-page",

@@ -7,12 +7,13 @@ use super::{Image, LOCAL_REGISTRY};
 
 /// The images that the operator uses, each with the words of a manifest that need it. The operator's own
 /// image is always needed.
-const OF_OPERATOR: [(&str, &[&str]); 7] = [
+const OF_OPERATOR: [(&str, &[&str]); 8] = [
     ("orlop-operator", &[]),
     ("orlop-edge", &["routes"]),
     ("orlop-postgres", &["postgres"]),
     ("orlop-rabbitmq", &["rabbitmq"]),
     ("orlop-valkey", &["valkey"]),
+    ("orlop-cache", &["valkey", "CacheTier"]),
     ("orlop-worker", &["workers", "WorkerPool"]),
     ("orlop-api", &["api", "apis"]),
 ];
@@ -96,6 +97,11 @@ mod tests {
         assert_eq!(selected(&Selection::For(HELLO.to_owned()), &[]), needed);
         let workers = Selection::For("kind: WorkerPool".to_owned());
         assert!(workers.includes(&definition("orlop-worker"), &[]));
+        assert!(!workers.includes(&definition("orlop-cache"), &[]));
+        for manifest in ["kind: CacheTier", "caches: [{name: a, valkey: {}}]"] {
+            let cache = Selection::For(manifest.to_owned());
+            assert!(cache.includes(&definition("orlop-cache"), &[]));
+        }
     }
 
     #[test]

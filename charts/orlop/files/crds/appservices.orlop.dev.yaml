@@ -401,6 +401,35 @@ spec:
                   type: string
                 maxItems: 256
                 type: array
+              cdn:
+                description: |-
+                  If it is set, the responses of the API have surrogate keys, which start with the name of the
+                  AppService. An AppPlatform derives it from `cdn` of the routes. Default: none.
+                properties:
+                  purge:
+                    description: "CDN from which each write removes the responses that it changes. Default: none."
+                    properties:
+                      format:
+                        description: |-
+                          Format of the requests. `Fastly`: `surrogate_keys` in the body and the token in
+                          `Fastly-Key`. `Cloudflare`: `tags` in the body and a bearer token.
+                        enum:
+                        - Fastly
+                        - Cloudflare
+                        type: string
+                      secretName:
+                        description: |-
+                          Secret with the keys `url` and `token`. A change of their values is released as a new
+                          revision.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        type: string
+                    required:
+                    - format
+                    - secretName
+                    type: object
+                type: object
               classes:
                 description: |-
                   Classes of keys in the cache of the API. An AppPlatform copies them from the cache. Default:
@@ -2058,6 +2087,8 @@ spec:
               rule: "!has(self.api) || !(has(self.protocol) || has(self.ports) || has(self.runAsUser) || has(self.volumes) || has(self.initContainers) || has(self.sidecars))"
             - message: "`classes` must not be set without `api`"
               rule: has(self.api) || !has(self.classes)
+            - message: "`cdn` must not be set without `api`"
+              rule: has(self.api) || !has(self.cdn)
             - message: "`replicas` must not be set with `scale`"
               rule: "!has(self.scale) || !has(self.replicas)"
             - message: "`resources.requests.cpu` must be set with `scale`, because `scale.cpuPercent` is a percentage of it"
@@ -2099,6 +2130,7 @@ spec:
                     - ConfigMissing
                     - DataConflict
                     - TooFewZones
+                    - ResizeBlocked
                     - VolumePending
                     - Unschedulable
                     - DiskFull

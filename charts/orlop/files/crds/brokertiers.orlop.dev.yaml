@@ -315,6 +315,7 @@ spec:
                     - ConfigMissing
                     - DataConflict
                     - TooFewZones
+                    - ResizeBlocked
                     - VolumePending
                     - Unschedulable
                     - DiskFull

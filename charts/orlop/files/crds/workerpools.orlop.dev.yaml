@@ -1156,6 +1156,7 @@ spec:
                     - ConfigMissing
                     - DataConflict
                     - TooFewZones
+                    - ResizeBlocked
                     - VolumePending
                     - Unschedulable
                     - DiskFull

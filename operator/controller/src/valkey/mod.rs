@@ -1,6 +1,7 @@
 //! Valkey over its own protocol: reads the state of all nodes, and sends commands to one node.
 
 mod connection;
+mod transfer;
 
 use std::time::Duration;
 
@@ -9,10 +10,12 @@ use orlop_plan::{
     ValkeyNode, ValkeySource, ValkeyTask,
     cache::{
         self, CacheReading,
-        reading::{Node, NodeId, NodeView, ParseError, State},
+        action::{Command, NodeRef},
+        moves::MoveEntry,
+        reading::{Node, NodeId, NodeView, ParseError, Replication, State},
     },
 };
-use redis::{RedisError, pipe};
+use redis::{RedisError, aio::MultiplexedConnection, pipe};
 use thiserror::Error;
 use tokio::time::timeout;
 
@@ -32,8 +35,8 @@ pub(crate) enum ValkeyError {
         #[source]
         source: RedisError,
     },
-    #[error("failed to get an answer of {node} within {} ms", NODE_DEADLINE.as_millis())]
-    NoAnswer { node: String },
+    #[error("failed to get an answer of {node} within {} ms", deadline.as_millis())]
+    NoAnswer { node: String, deadline: Duration },
     #[error("another node has the address of {node}")]
     OtherNode { node: String },
     #[error("failed to send a command: {action}")]
@@ -82,10 +85,14 @@ pub(crate) async fn perform(task: &ValkeyTask) -> Result<(), ValkeyError> {
         tracing::debug!(%action, "the command is no longer due");
         return Ok(());
     }
-    let node = &action.node.name;
-    timeout(NODE_DEADLINE, send(source, action))
+    let deadline = match action.command {
+        Command::MoveSlots(_) | Command::MoveKeys(_) => transfer::DEADLINE,
+        _ => NODE_DEADLINE,
+    };
+    let node = action.node.name.clone();
+    timeout(deadline, send(source, action))
         .await
-        .unwrap_or_else(|_| Err(ValkeyError::NoAnswer { node: node.clone() }))?;
+        .unwrap_or(Err(ValkeyError::NoAnswer { node, deadline }))?;
     tracing::info!(%action, "sent a command");
     Ok(())
 }
@@ -115,40 +122,81 @@ async fn view(
         .arg("INFO")
         .cmd("INFO")
         .arg("server")
+        .arg("memory")
         .arg("persistence")
         .arg("replication")
         .cmd("DBSIZE")
         .query_async(&mut connection)
         .await?;
-    Ok(NodeView::parse(&nodes, &cluster, &info, keys))
+    let mut view = NodeView::parse(&nodes, &cluster, &info, keys);
+    if let Ok(view) = &mut view
+        && source.has_move_log
+        && view.moves_atomically()
+        && view.replication == Replication::Primary
+    {
+        let mut command = redis::cmd("CLUSTER");
+        let log = command.arg("GETSLOTMIGRATIONS");
+        match log.query_async::<Vec<MoveEntry>>(&mut connection).await {
+            Ok(log) => view.add_move_log(&log, &info),
+            // The node has not restarted with the new permissions yet, so it moves nothing.
+            Err(error) if is_refusal(&error) => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(view)
 }
 
-/// Sends the command after a check of the node's ID. Another node may have got the address since
-/// the last read.
 async fn send(source: &ValkeySource, action: &cache::Action) -> Result<(), ValkeyError> {
-    let node = &action.node.name;
-    let unreached = |source| ValkeyError::Connection {
-        node: node.clone(),
+    let refused = |source| ValkeyError::Refused {
+        action: action.to_string(),
         source,
     };
-    let mut connection = connect(source, action.node.address)
+    let mut connection = connect_to(source, &action.node).await?;
+    if let Command::MoveSlots(wanted) | Command::MoveKeys(wanted) = &action.command {
+        let mut transfer = transfer::Connections {
+            source: &mut connection,
+            target: connect_to(source, &wanted.target).await?,
+        };
+        if wanted.is_first {
+            transfer.copy_functions().await.map_err(refused)?;
+        }
+        if matches!(action.command, Command::MoveKeys(_)) {
+            let moved = transfer.move_keys(source, &action.node.id, wanted);
+            moved.await.map_err(refused)?;
+        }
+    }
+    let Some(words) = action.command.words(source.port) else {
+        return Ok(());
+    };
+    let mut command = redis::Cmd::new();
+    command
+        .arg(words)
+        .exec_async(&mut connection)
         .await
-        .map_err(unreached)?;
+        .map_err(refused)
+}
+
+/// Connects and checks the node's ID. Another node may have got the address since the last read.
+async fn connect_to(
+    source: &ValkeySource,
+    node: &NodeRef,
+) -> Result<MultiplexedConnection, ValkeyError> {
+    let unreached = |source| ValkeyError::Connection {
+        node: node.name.clone(),
+        source,
+    };
+    let mut connection = connect(source, node.address).await.map_err(unreached)?;
     let id: String = redis::cmd("CLUSTER")
         .arg("MYID")
         .query_async(&mut connection)
         .await
         .map_err(unreached)?;
-    if NodeId::parse(&id).as_ref() != Some(&action.node.id) {
-        return Err(ValkeyError::OtherNode { node: node.clone() });
+    if NodeId::parse(&id).as_ref() != Some(&node.id) {
+        let node = node.name.clone();
+        return Err(ValkeyError::OtherNode { node });
     }
-    let mut command = redis::Cmd::new();
-    command.arg(action.command.words(source.port));
-    command
-        .query_async(&mut connection)
-        .await
-        .map_err(|source| ValkeyError::Refused {
-            action: action.to_string(),
-            source,
-        })
+    Ok(connection)
 }
+
+#[cfg(test)]
+mod tests;

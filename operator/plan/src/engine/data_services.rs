@@ -38,6 +38,9 @@ pub struct RabbitMqSource {
 pub struct ValkeySource {
     pub nodes: Vec<ValkeyNode>,
     pub port: u16,
+    /// Whether the user may read the log of moved slots. A refused command would be in the node's
+    /// log of violations after each poll.
+    pub has_move_log: bool,
     pub user: String,
     pub password: Password,
 }

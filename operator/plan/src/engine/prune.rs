@@ -11,7 +11,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use orlop_crds::PruneRecord;
 
 use super::{Observed, Write};
-use crate::kube::{Object, ObjectName};
+use crate::kube::{Kind, Object, ObjectName};
 
 /// Objects to delete.
 #[derive(Debug, Default, PartialEq)]
@@ -47,7 +47,8 @@ pub(super) fn prune(
                 pruning.deletions.push(deletion(object));
             }
         }
-        let is_unneeded = !keep.contains(&name) && !is_terminating;
+        let has_data = name.kind == Kind::PersistentVolumeClaim;
+        let is_unneeded = !keep.contains(&name) && !is_terminating && !has_data;
         if (is_recorded || is_unneeded) && pruning.record.len() < RECORDED_MAX {
             pruning.record.push(PruneRecord {
                 kind: name.kind.as_str().to_owned(),

@@ -40,6 +40,10 @@ pub const SERVICE_NAME: &str = "kubernetes.io/service-name";
 pub const SHARD: &str = "orlop.dev/shard";
 /// Label: index of a cache node in its shard, from 0.
 pub const NODE_INDEX: &str = "orlop.dev/node-index";
+/// Label: `proxy` on the pods of a cache's proxy.
+pub const ROLE: &str = "orlop.dev/role";
+/// Annotation of the pods of a cache's proxy: their configuration, mounted as a file.
+pub const CACHE_CONFIG: &str = "orlop.dev/cache-config";
 /// Annotation: fingerprint of the applied object. It changes when a field is removed.
 pub const INTENT: &str = "orlop.dev/intent";
 /// Annotation: fingerprints of the changes that admission policies have made to the applied object.

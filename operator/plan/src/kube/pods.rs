@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::{
     api::{
+        apps::v1::{DeploymentStrategy, RollingUpdateDeployment},
         core::v1::{
             Capabilities, Container, DownwardAPIVolumeFile, DownwardAPIVolumeSource, EnvVar,
             HTTPGetAction, Lifecycle, LifecycleHandler, LocalObjectReference, ObjectFieldSelector,
@@ -105,6 +106,22 @@ pub(crate) fn http_probe(
         timeout_seconds: Some(2),
         failure_threshold: Some(failure_threshold),
         ..Probe::default()
+    }
+}
+
+/// Directory and name of a file.
+pub(crate) fn split_path(path: &str) -> (&str, &str) {
+    path.rsplit_once('/').unwrap_or(("/", path))
+}
+
+/// Starts one new pod before an old one stops, so that a rollout does not reduce the capacity.
+pub(crate) fn surge_one() -> DeploymentStrategy {
+    DeploymentStrategy {
+        type_: Some("RollingUpdate".to_owned()),
+        rolling_update: Some(RollingUpdateDeployment {
+            max_surge: Some(IntOrString::Int(1)),
+            max_unavailable: Some(IntOrString::Int(0)),
+        }),
     }
 }
 

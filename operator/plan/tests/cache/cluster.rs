@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use orlop_plan::cache::{
-    Shape,
+    Shape, Size,
     reading::{CacheReading, Flag, Member, Node, NodeId, NodeView, Replication, State},
-    slots::Slots,
+    slots::{SLOTS, Slots},
 };
 
 use crate::{
     node::{NODE_TIMEOUT, Process, Volume},
     seed::Dice,
+    slots::{Data, KEYS, keys_in, slot_of},
 };
 
 pub(crate) type Millis = i64;
@@ -20,7 +21,7 @@ pub(crate) type Address = u8;
 pub(crate) const TICK: Millis = 100;
 /// Number of addresses. An address is reused, but not at once, as in a real cluster.
 const ADDRESSES: Address = 40;
-const ZONES: [&str; 3] = ["north", "east", "south"];
+pub(crate) const ZONES: [&str; 3] = ["north", "east", "south"];
 
 /// A node of a cache: its volume, and its pod and process if they exist.
 #[derive(Clone, Debug)]
@@ -35,6 +36,10 @@ pub(crate) struct SimulatedNode {
     pub(crate) process: Option<Process>,
     /// Time at which the pod and the process start again.
     pub(crate) back_at: Millis,
+    /// Whether it has a StatefulSet. The volume of a removed node stays.
+    pub(crate) exists: bool,
+    /// Whether its pod has an older template.
+    pub(crate) is_outdated: bool,
 }
 
 pub(crate) struct SimulatedCluster {
@@ -44,10 +49,18 @@ pub(crate) struct SimulatedCluster {
     pub(crate) nodes: Vec<SimulatedNode>,
     /// Zones without connections to other zones and to the operator.
     pub(crate) isolated_zones: BTreeSet<usize>,
-    /// Newest write of each shard that all its copies contained at the same time.
-    pub(crate) replicated: BTreeMap<u16, u64>,
-    /// Newest acknowledged write of each shard.
-    pub(crate) written: BTreeMap<u16, u64>,
+    /// Newest write of each key that all its copies contained at the same time.
+    pub(crate) replicated: Data,
+    /// Newest acknowledged write of each key.
+    pub(crate) written: Data,
+    /// The size in the status.
+    pub(crate) recorded: Option<Size>,
+    pub(crate) version: &'static str,
+    /// An atomic move of more slots fails.
+    pub(crate) movable_slots: u32,
+    pub(crate) fill_percent: Option<u32>,
+    /// Whether the pods of new nodes start.
+    pub(crate) can_schedule: bool,
     /// Number of actions that reached a node.
     pub(crate) done: usize,
     /// The first violation of a rule.
@@ -63,28 +76,80 @@ impl SimulatedCluster {
             dice: Dice::new(seed),
             nodes: Vec::new(),
             isolated_zones: BTreeSet::new(),
-            replicated: BTreeMap::new(),
-            written: BTreeMap::new(),
+            replicated: Data::default(),
+            written: Data::default(),
+            recorded: None,
+            version: "9.1.0",
+            movable_slots: SLOTS.into(),
+            fill_percent: None,
+            can_schedule: true,
             done: 0,
             violation: None,
             trace: Vec::new(),
             next_address: 1,
             shape,
         };
-        for (shard, index) in cluster.shape.positions() {
-            let zone = usize::from(shard + index) % ZONES.len();
-            let name = cluster.shape.pod(shard, index);
-            cluster.add(name, shard, zone, false);
-        }
+        cluster.create_nodes(cluster.shape.size);
         for zone in 0..ZONES.len() {
             cluster.add(format!("other-cache-{zone}-0-0"), 0, zone, true);
         }
         cluster
     }
 
+    /// Creates the missing StatefulSets.
+    pub(crate) fn create_nodes(&mut self, size: Size) {
+        for (shard, index) in size.positions() {
+            let name = self.shape.pod(shard, index);
+            match self.nodes.iter_mut().find(|node| node.name == name) {
+                Some(node) => node.exists = true,
+                None => self.add(name, shard, usize::from(shard + index) % ZONES.len(), false),
+            }
+        }
+    }
+
+    /// Deletes the StatefulSets beyond a size. None of them may have the newest claim of a slot.
+    pub(crate) fn remove_nodes(&mut self, size: Size) {
+        for at in 0..self.nodes.len() {
+            if self.nodes[at].is_foreign || !self.nodes[at].exists || self.is_within(at, size) {
+                continue;
+            }
+            let name = self.nodes[at].name.clone();
+            if (0..KEYS).any(|key| self.owner(key).is_some_and(|owner| owner.name == name)) {
+                self.fail(format!("{name} was removed with its slots"));
+            }
+            self.log(format!("{name} is removed"));
+            self.delete(at);
+            self.nodes[at].exists = false;
+            self.nodes[at].is_outdated = false;
+        }
+    }
+
+    fn is_within(&self, at: usize, size: Size) -> bool {
+        let position = self.shape.position(&self.nodes[at].name);
+        position.is_some_and(|(shard, index)| size.contains(shard, index))
+    }
+
+    /// Whether the node exists and has not left the record.
+    pub(crate) fn is_needed(&self, at: usize) -> bool {
+        self.nodes[at].exists && self.recorded.is_none_or(|size| self.is_within(at, size))
+    }
+
+    /// The node with the newest claim of the key's slot.
+    pub(crate) fn owner(&self, key: usize) -> Option<&SimulatedNode> {
+        let owners = self
+            .own()
+            .filter(|node| node.volume.me().slots.contains(slot_of(key)));
+        owners.max_by_key(|node| node.volume.me().epoch)
+    }
+
     fn add(&mut self, name: String, shard: u16, zone: usize, is_foreign: bool) {
-        let id = self.new_id();
-        let back_at = self.dice.between(0, 5_000);
+        let id = self.new_id(shard);
+        let starts = self.now + self.dice.between(0, 5_000);
+        let back_at = if self.can_schedule {
+            starts
+        } else {
+            Millis::MAX
+        };
         self.nodes.push(SimulatedNode {
             name,
             shard,
@@ -94,15 +159,18 @@ impl SimulatedCluster {
             address: None,
             process: None,
             back_at,
+            exists: true,
+            is_outdated: false,
         });
     }
 
-    fn new_id(&mut self) -> NodeId {
+    /// The end of an identity shows the shard, for which Valkey has an identity of its own.
+    fn new_id(&mut self, shard: u16) -> NodeId {
         let digits = format!(
             "{:016x}{:016x}{:08x}",
             self.dice.next(),
             self.dice.next(),
-            0
+            shard
         );
         NodeId::parse(&digits).unwrap()
     }
@@ -118,7 +186,9 @@ impl SimulatedCluster {
     }
 
     pub(crate) fn own(&self) -> impl Iterator<Item = &SimulatedNode> {
-        self.nodes.iter().filter(|node| !node.is_foreign)
+        self.nodes
+            .iter()
+            .filter(|node| !node.is_foreign && node.exists)
     }
 
     pub(crate) fn is_up(&self, at: usize) -> bool {
@@ -145,14 +215,15 @@ impl SimulatedCluster {
     /// Starts pods and processes whose time has come.
     pub(crate) fn start_processes(&mut self) {
         for at in 0..self.nodes.len() {
-            if self.nodes[at].process.is_some() || self.nodes[at].back_at > self.now {
+            let node = &self.nodes[at];
+            if node.process.is_some() || node.back_at > self.now || !node.exists {
                 continue;
             }
             let address = match self.nodes[at].address {
                 Some(address) => address,
                 None => self.free_address(),
             };
-            let loading = if self.nodes[at].volume.data > 0 {
+            let loading = if self.nodes[at].volume.has_data() {
                 self.dice.between(100, 3_000)
             } else {
                 0
@@ -192,7 +263,7 @@ impl SimulatedCluster {
 
     pub(crate) fn lose_volume(&mut self, at: usize) {
         self.delete(at);
-        let id = self.new_id();
+        let id = self.new_id(self.nodes[at].shard);
         self.nodes[at].volume = Volume::new(id);
     }
 
@@ -203,23 +274,32 @@ impl SimulatedCluster {
                 self.replicate(at);
             }
         }
-        for shard in 0..self.shape.shards {
-            let serving: Vec<_> = (0..self.nodes.len())
-                .filter(|at| !self.nodes[*at].is_foreign && self.is_up(*at))
-                .filter(|at| {
-                    let volume = &self.nodes[*at].volume;
-                    volume.me().slots.contains(&shard) && volume.serves(self.shape.shards)
-                })
-                .collect();
-            for at in serving {
-                let next = self.written.get(&shard).copied().unwrap_or(0) + 1;
-                self.written.insert(shard, next);
-                self.nodes[at].volume.data = next;
+        for at in 0..self.nodes.len() {
+            let (shard, volume) = (self.nodes[at].shard, &self.nodes[at].volume);
+            if volume.me().slots.is_empty() || !self.is_up(at) || !volume.serves() {
+                continue;
             }
+            let keys: Vec<_> = keys_in(&volume.me().slots).collect();
             let copies = self.own().filter(|node| node.shard == shard);
-            let everywhere = copies.map(|node| node.volume.data).min().unwrap_or(0);
-            let replicated = self.replicated.entry(shard).or_default();
-            *replicated = (*replicated).max(everywhere);
+            let copies: Vec<_> = copies.map(|node| node.volume.data).collect();
+            for key in keys {
+                let everywhere = copies.iter().map(|data| data[key]).min().unwrap_or(0);
+                self.replicated[key] = self.replicated[key].max(everywhere);
+                // A write does not hide that older ones were lost.
+                let has = self.nodes[at].volume.data[key];
+                let is_owner = || {
+                    self.owner(key)
+                        .is_some_and(|it| it.name == self.nodes[at].name)
+                };
+                if has < self.replicated[key] && is_owner() {
+                    let name = &self.nodes[at].name;
+                    self.fail(format!(
+                        "{name} serves key {key} without its replicated writes"
+                    ));
+                }
+                self.nodes[at].volume.data[key] += 1;
+                self.written[key] = self.written[key].max(has + 1);
+            }
         }
     }
 
@@ -272,7 +352,7 @@ impl SimulatedCluster {
                 State::Unreachable("no answer".to_owned())
             }
             _ if !self.is_up(at) => State::Loading,
-            (Some(process), _) => State::Up(Box::new(self.view(node, process))),
+            (Some(process), _) => State::Up(Box::new(self.view(at, process))),
         };
         Node {
             address: node.address.map(ip),
@@ -281,8 +361,8 @@ impl SimulatedCluster {
         }
     }
 
-    fn view(&self, node: &SimulatedNode, process: &Process) -> NodeView {
-        let volume = &node.volume;
+    fn view(&self, at: usize, process: &Process) -> NodeView {
+        let volume = &self.nodes[at].volume;
         let mut members: BTreeMap<_, _> = volume
             .table
             .iter()
@@ -303,7 +383,7 @@ impl SimulatedCluster {
                     primary: known.primary.clone(),
                     epoch: known.epoch,
                     connected: *id == volume.id || known.link,
-                    slots: self.slots(&known.slots),
+                    slots: known.slots.clone(),
                 };
                 (id.clone(), member)
             })
@@ -323,12 +403,14 @@ impl SimulatedCluster {
         let me = volume.me();
         NodeView {
             id: volume.id.clone(),
-            version: "9.1.0".to_owned(),
+            version: self.version.to_owned(),
+            moves: self.moves(at),
+            fill_percent: self.fill_percent,
             members,
-            serves: volume.serves(self.shape.shards),
+            serves: volume.serves(),
             writes_fail: false,
             stray_keys: if me.slots.is_empty() && me.primary.is_none() {
-                volume.data
+                volume.data.iter().sum()
             } else {
                 0
             },
@@ -337,17 +419,10 @@ impl SimulatedCluster {
                 Some(_) => Replication::Replica {
                     link_up: process.link_up,
                     outdated_keys: (!process.link_up && !process.is_valid_replica(self.now))
-                        .then_some(volume.data),
+                        .then(|| volume.data.iter().sum()),
                 },
             },
         }
-    }
-
-    fn slots(&self, shards: &BTreeSet<u16>) -> Slots {
-        shards
-            .iter()
-            .map(|shard| self.shape.range(*shard))
-            .collect()
     }
 
     /// Whether a node may lose its volume without a loss of data: another copy is complete and can
@@ -355,7 +430,10 @@ impl SimulatedCluster {
     pub(crate) fn can_spare(&self, at: usize) -> bool {
         let lost = &self.nodes[at];
         let owner = (0..self.nodes.len()).find(|other| {
-            self.is_up(*other) && self.nodes[*other].volume.me().slots.contains(&lost.shard)
+            self.is_up(*other) && {
+                let node = &self.nodes[*other];
+                !node.is_foreign && node.shard == lost.shard && !node.volume.me().slots.is_empty()
+            }
         });
         let Some(owner) = owner else {
             return false;
@@ -366,6 +444,7 @@ impl SimulatedCluster {
             other != at
                 && !node.is_foreign
                 && node.shard == lost.shard
+                && self.is_within(other, self.shape.size)
                 && self.is_up(other)
                 && fresh.is_some_and(|synced| self.now - synced < NODE_TIMEOUT)
         };
@@ -373,10 +452,8 @@ impl SimulatedCluster {
         let quiet = self.isolated_zones.is_empty()
             && self.own().all(|node| node.process.is_some())
             && (0..self.nodes.len())
-                .filter(|other| !self.nodes[*other].is_foreign)
-                .all(|other| {
-                    self.is_up(other) && self.nodes[other].volume.serves(self.shape.shards)
-                });
+                .filter(|other| !self.nodes[*other].is_foreign && self.nodes[*other].exists)
+                .all(|other| self.is_up(other) && self.nodes[other].volume.serves());
         quiet && (owner != at || (0..self.nodes.len()).any(follows))
     }
 }

@@ -5,6 +5,7 @@ use orlop_plan::cache::{Action, action::Command, reading::NodeId, slots::SlotRan
 use crate::{
     cluster::{Address, SimulatedCluster},
     node::{BAN, NODE_TIMEOUT},
+    slots::{Data, keys_in, of_range, overlap},
 };
 
 impl SimulatedCluster {
@@ -38,19 +39,30 @@ impl SimulatedCluster {
                 Ok(())
             }
             Command::Promote => self.promote(at),
+            Command::Detach => {
+                let volume = &mut self.nodes[at].volume;
+                volume.me_mut().primary = None;
+                volume.data = Data::default();
+                Ok(())
+            }
+            Command::MoveSlots(transfer) => self.start_move(at, transfer),
+            Command::MoveKeys(transfer) => self.move_keys(at, transfer),
+            Command::CloseSlot(_) => {
+                self.nodes[at].volume.open = None;
+                Ok(())
+            }
         }
     }
 
     /// A forced promotion must not discard newer data, unless the user accepted that.
     fn promote(&mut self, at: usize) -> Result<(), String> {
         let node = &self.nodes[at];
-        if node.volume.me().primary.is_none() {
-            return Err("not a replica".to_owned());
-        }
+        let primary = node.volume.me().primary.as_ref().ok_or("not a replica")?;
+        let slots = &node.volume.table[primary].slots;
         let (name, shard, data) = (node.name.clone(), node.shard, node.volume.data);
-        let newer = self
-            .own()
-            .find(|other| other.shard == shard && other.volume.data > data);
+        let newer = self.own().find(|other| {
+            other.shard == shard && keys_in(slots).any(|key| other.volume.data[key] > data[key])
+        });
         if let Some(newer) = newer.filter(|_| self.shape.promotion.is_none()) {
             self.fail(format!(
                 "{name} was promoted although {} has newer data",
@@ -77,15 +89,14 @@ impl SimulatedCluster {
     }
 
     fn add_slots(&mut self, at: usize, range: SlotRange) -> Result<(), String> {
-        let shard = (0..self.shape.shards).find(|shard| self.shape.range(*shard) == range);
-        let shard = shard.ok_or("not the slots of a shard")?;
-        if self.nodes[at].volume.owner(shard).is_some() {
+        let slots = of_range(range);
+        if self.nodes[at].volume.owners(&slots).next().is_some() {
             return Err("slot is busy".to_owned());
         }
         let name = self.nodes[at].name.clone();
         let had = self.own().find(|node| {
-            let has_slots = node.volume.me().slots.contains(&shard);
-            node.name != name && has_slots || node.shard == shard && node.volume.data > 0
+            let has_slots = node.volume.me().slots.intersects(range);
+            node.name != name && has_slots || keys_in(&slots).any(|key| node.volume.data[key] > 0)
         });
         if let Some(had) = had {
             self.fail(format!(
@@ -93,7 +104,7 @@ impl SimulatedCluster {
                 had.name
             ));
         }
-        self.nodes[at].volume.me_mut().slots.insert(shard);
+        self.nodes[at].volume.me_mut().slots = slots;
         Ok(())
     }
 
@@ -105,7 +116,7 @@ impl SimulatedCluster {
             return Err("not a primary".to_owned());
         }
         let me = volume.me();
-        if me.primary.is_none() && (!me.slots.is_empty() || volume.data > 0) {
+        if me.primary.is_none() && (!me.slots.is_empty() || volume.has_data()) {
             return Err("not empty".to_owned());
         }
         let name = node.name.clone();
@@ -147,7 +158,7 @@ impl SimulatedCluster {
         if volume.id == *gone || volume.me().primary.as_ref() == Some(gone) {
             return Err("it is itself or its primary".to_owned());
         }
-        if let Some(alive) = self.by_id(gone) {
+        if let Some(alive) = self.by_id(gone).filter(|at| self.is_needed(*at)) {
             let text = format!(
                 "{} forgot {}, whose volume exists",
                 self.nodes[at].name, self.nodes[alive].name
@@ -162,22 +173,23 @@ impl SimulatedCluster {
 
     /// Checks the rules that hold at any time.
     pub(crate) fn check(&mut self) {
-        for shard in 0..self.shape.shards {
-            let owners: Vec<_> = self
-                .own()
-                .filter(|node| node.volume.me().slots.contains(&shard))
-                .map(|node| (node.name.clone(), node.volume.me().epoch))
-                .collect();
-            for (position, (one, epoch)) in owners.iter().enumerate() {
-                let same = owners[position + 1..]
-                    .iter()
-                    .find(|(_, other)| other == epoch);
-                if let Some((other, _)) = same {
-                    let text = format!("{one} and {other} both own shard {shard} in epoch {epoch}");
-                    self.fail(text);
-                    return;
-                }
-            }
+        let owners: Vec<_> = self
+            .own()
+            .filter(|node| !node.volume.me().slots.is_empty())
+            .collect();
+        let pairs = owners.iter().enumerate();
+        let mut pairs =
+            pairs.flat_map(|(at, one)| owners[at + 1..].iter().map(move |other| (one, other)));
+        let same = pairs.find(|(one, other)| {
+            let (one, other) = (one.volume.me(), other.volume.me());
+            one.epoch == other.epoch && overlap(&one.slots, &other.slots)
+        });
+        if let Some((one, other)) = same {
+            let text = format!(
+                "{} and {} own a slot in the same epoch",
+                one.name, other.name
+            );
+            self.fail(text);
         }
     }
 }

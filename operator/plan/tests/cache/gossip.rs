@@ -1,10 +1,11 @@
 //! Gossip and elections of the simulated nodes, after the rules of Valkey's cluster bus.
 
-use orlop_plan::cache::reading::NodeId;
+use orlop_plan::cache::{reading::NodeId, slots::Slots};
 
 use crate::{
     cluster::{Address, SimulatedCluster},
     node::{Known, NODE_TIMEOUT, Volume},
+    slots::without,
 };
 
 /// Probability that a node asks another one in a tick, in per mille.
@@ -114,7 +115,7 @@ impl SimulatedCluster {
     }
 
     /// The receiver processes the state of the sender and of the nodes that the sender knows.
-    fn hear(&mut self, receiver: usize, sender: usize) {
+    pub(crate) fn hear(&mut self, receiver: usize, sender: usize) {
         let now = self.now;
         let message = self.nodes[sender].volume.clone();
         let address = self.nodes[sender].address;
@@ -129,7 +130,7 @@ impl SimulatedCluster {
         known.failed = false;
         known.primary.clone_from(&me.primary);
         if me.primary.is_some() {
-            known.slots.clear();
+            known.slots = Slots::default();
         }
         known.epoch = me.epoch;
         volume.current_epoch = volume
@@ -138,6 +139,11 @@ impl SimulatedCluster {
             .max(me.epoch);
         if me.primary.is_none() {
             volume.hear_claim(&message.id, me.epoch, &me.slots);
+            // Any node can claim the slots that their owner has given up, whatever its epoch.
+            let known = volume.table.get_mut(&message.id).unwrap();
+            if known.slots != me.slots {
+                known.slots = without(&known.slots, &without(&known.slots, &me.slots));
+            }
             settle_collision(volume, &message);
             self.correct(receiver, sender);
         } else {
@@ -162,9 +168,7 @@ impl SimulatedCluster {
     fn correct(&mut self, receiver: usize, sender: usize) {
         let volume = &self.nodes[receiver].volume;
         let message = self.nodes[sender].volume.me();
-        let newer = message.slots.iter().find_map(|shard| {
-            let owner = volume.owner(*shard)?;
-            let known = &volume.table[owner];
+        let newer = volume.owners(&message.slots).find_map(|(owner, known)| {
             (*owner != self.nodes[sender].volume.id && known.epoch > message.epoch)
                 .then(|| (owner.clone(), known.epoch, known.slots.clone()))
         });
@@ -316,11 +320,15 @@ impl SimulatedCluster {
             self.nodes[at].volume.data = self.nodes[from].volume.data;
         }
         let volume = &mut self.nodes[at].volume;
-        volume.table.get_mut(primary).unwrap().slots.clear();
+        volume.table.get_mut(primary).unwrap().slots = Slots::default();
         let myself = volume.me_mut();
         myself.primary = None;
         myself.epoch = epoch;
         myself.slots = claimed.slots;
+        // The old primary pauses its clients until it hears of the result.
+        if let Some(from) = self.by_id(primary).filter(|_| handover) {
+            self.hear(from, at);
+        }
         let text = format!("{} is promoted with epoch {epoch}", self.nodes[at].name);
         self.log(text);
     }
@@ -341,10 +349,9 @@ impl SimulatedCluster {
         let known = volume.table.get(candidate);
         let is_replica = known.is_some_and(|known| known.primary.as_ref() == Some(primary));
         let is_lost = by_command || volume.table.get(primary).is_some_and(|known| known.failed);
-        let outdated = claimed.slots.iter().any(|shard| {
-            let owner = volume.owner(*shard).map(|owner| &volume.table[owner]);
-            owner.is_some_and(|owner| owner.epoch > claimed.epoch)
-        });
+        let outdated = volume
+            .owners(&claimed.slots)
+            .any(|(_, owner)| owner.epoch > claimed.epoch);
         let last = process.voted_for.get(primary);
         let again = last.is_some_and(|last| now - last < 2 * NODE_TIMEOUT);
         let grants = is_voter

@@ -1,10 +1,18 @@
 //! One simulated Valkey node: the state on its volume and the state of its process.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use orlop_plan::cache::reading::NodeId;
+use orlop_plan::cache::{
+    action::Transfer,
+    moves::OpenSlot,
+    reading::NodeId,
+    slots::{SLOTS, Slots},
+};
 
-use crate::cluster::{Address, Millis};
+use crate::{
+    cluster::{Address, Millis},
+    slots::{Data, keys_in, overlap, union, without},
+};
 
 /// Time without an answer after which a node suspects another one.
 pub(crate) const NODE_TIMEOUT: Millis = 5_000;
@@ -20,16 +28,15 @@ pub(crate) struct Volume {
     pub(crate) table: BTreeMap<NodeId, Known>,
     pub(crate) current_epoch: u64,
     pub(crate) last_vote: u64,
-    /// Number of the newest write. The volume contains all older ones too.
-    pub(crate) data: u64,
+    pub(crate) data: Data,
+    pub(crate) open: Option<OpenSlot>,
 }
 
-/// A node in the table of another one. Slots are stored by shard, because shards are never split
-/// here.
+/// A node in the table of another one.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Known {
     pub(crate) address: Option<Address>,
-    pub(crate) slots: BTreeSet<u16>,
+    pub(crate) slots: Slots,
     pub(crate) epoch: u64,
     pub(crate) primary: Option<NodeId>,
     pub(crate) failed: bool,
@@ -56,6 +63,10 @@ pub(crate) struct Process {
     /// Until when it stands for election without its primary.
     pub(crate) forced_until: Option<Millis>,
     pub(crate) voted_for: BTreeMap<NodeId, Millis>,
+    /// The atomic move from this node, and the time of its end.
+    pub(crate) export: Option<(Transfer, Millis)>,
+    /// The last atomic moves, the newest first. A failed one has its size and its time.
+    pub(crate) exports: Vec<Option<(u32, Millis)>>,
 }
 
 impl Process {
@@ -72,6 +83,8 @@ impl Process {
             handover_until: None,
             forced_until: None,
             voted_for: BTreeMap::new(),
+            export: None,
+            exports: Vec::new(),
         }
     }
 
@@ -89,7 +102,8 @@ impl Volume {
             id,
             current_epoch: 0,
             last_vote: 0,
-            data: 0,
+            data: Data::default(),
+            open: None,
         }
     }
 
@@ -102,11 +116,18 @@ impl Volume {
         self.table.get_mut(&id).unwrap()
     }
 
-    pub(crate) fn owner(&self, shard: u16) -> Option<&NodeId> {
+    /// The owners of some of the slots.
+    pub(crate) fn owners<'a>(
+        &'a self,
+        slots: &'a Slots,
+    ) -> impl Iterator<Item = (&'a NodeId, &'a Known)> {
         self.table
             .iter()
-            .find(|(_, known)| known.slots.contains(&shard))
-            .map(|(id, _)| id)
+            .filter(|(_, known)| overlap(&known.slots, slots))
+    }
+
+    pub(crate) fn has_data(&self) -> bool {
+        self.data != Data::default()
     }
 
     /// Primaries with slots, as this node knows them.
@@ -122,52 +143,53 @@ impl Volume {
 
     /// Whether it serves requests: all slots have an owner that answers, and a majority of the
     /// primaries is reachable.
-    pub(crate) fn serves(&self, shards: u16) -> bool {
-        let covered = (0..shards).all(|shard| {
-            self.owner(shard)
-                .is_some_and(|owner| !self.table[owner].failed)
-        });
+    pub(crate) fn serves(&self) -> bool {
+        let answering = self.table.values().filter(|known| !known.failed);
+        let covered = answering.map(|known| known.slots.len()).sum::<u32>() == u32::from(SLOTS);
         let reached = self.voters().filter(|(_, known)| !known.suspected).count();
         covered && reached >= self.majority()
     }
 
     /// Processes a claim of slots by a primary. The higher epoch wins. A node that loses its last
-    /// slot, and a replica whose primary does, follow the claimant.
-    pub(crate) fn hear_claim(&mut self, claimant: &NodeId, epoch: u64, slots: &BTreeSet<u16>) {
-        if !self.table.contains_key(claimant) {
+    /// slot, and a replica whose primary does, follow a claimant of their own shard. Otherwise a
+    /// primary deletes the keys of its lost slots.
+    pub(crate) fn hear_claim(&mut self, claimant: &NodeId, epoch: u64, slots: &Slots) {
+        if self
+            .table
+            .get(claimant)
+            .is_none_or(|known| known.slots == *slots)
+        {
             return;
         }
         let mine = self.me().primary.clone().unwrap_or_else(|| self.id.clone());
-        let had = self
-            .table
-            .get(&mine)
-            .is_some_and(|known| !known.slots.is_empty());
-        for shard in slots {
-            let owner = self.owner(*shard).cloned();
-            let wins = match &owner {
-                None => true,
-                Some(owner) => owner != claimant && self.table[owner].epoch < epoch,
-            };
-            if wins {
-                if let Some(known) = owner.and_then(|owner| self.table.get_mut(&owner)) {
-                    known.slots.remove(shard);
-                }
-                self.table.get_mut(claimant).unwrap().slots.insert(*shard);
+        let of_mine = |volume: &Self| volume.table.get(&mine).map(|known| known.slots.clone());
+        let had = of_mine(self).unwrap_or_default();
+        let mut won = slots.clone();
+        for (_, known) in self.table.iter_mut().filter(|(id, _)| *id != claimant) {
+            if known.epoch < epoch {
+                known.slots = without(&known.slots, slots);
+            } else {
+                won = without(&won, &known.slots);
             }
         }
-        let has = self
-            .table
-            .get(&mine)
-            .is_some_and(|known| !known.slots.is_empty());
-        if had && !has && mine != *claimant && *claimant != self.id {
+        let known = self.table.get_mut(claimant).unwrap();
+        known.slots = union(&known.slots, &won);
+        let has = of_mine(self).unwrap_or_default();
+        let is_same_shard = claimant.as_str()[32..] == self.id.as_str()[32..];
+        if !had.is_empty() && has.is_empty() && is_same_shard && *claimant != self.id {
             self.follow(claimant);
+        } else if mine == self.id {
+            for key in keys_in(&without(&had, &has)) {
+                self.data[key] = 0;
+            }
         }
     }
 
     pub(crate) fn follow(&mut self, primary: &NodeId) {
         let me = self.me_mut();
         me.primary = Some(primary.clone());
-        me.slots.clear();
+        me.slots = Slots::default();
+        self.open = None;
     }
 
     pub(crate) fn start(&mut self, now: Millis) {

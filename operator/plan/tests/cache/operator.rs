@@ -2,12 +2,17 @@
 //! its status writes need the current version, and its process may end between any two steps.
 
 use orlop_plan::cache::{
-    Action, CacheReading, Formation, Step, is_still_due, reading::State, step,
+    Action, CacheReading, Formation, Restarts, Size, Step, ZoneRule, is_still_due,
+    placement::{ShardZones, crowded_zone},
+    reading::State,
+    slots::SLOTS,
+    step,
 };
 
 use crate::{
-    cluster::{Millis, SimulatedCluster, TICK},
+    cluster::{Millis, SimulatedCluster, SimulatedNode, TICK, ZONES},
     seed::Dice,
+    slots::KEYS,
 };
 
 /// Status of the CacheTier in the API server.
@@ -124,6 +129,23 @@ impl Operator {
             }
             return;
         }
+        let size = cluster.shape.running_size(self.cached.formation.as_ref());
+        // These writes name the version of the CacheTier.
+        if self.cached.version == stored.version {
+            cluster.create_nodes(size);
+            if step.may_remove {
+                cluster.remove_nodes(size);
+            }
+            let restarted = cluster
+                .nodes
+                .iter()
+                .position(|it| Some(&it.name) == step.restart.as_ref());
+            if let Some(at) = restarted {
+                cluster.log(format!("{} restarts", cluster.nodes[at].name));
+                cluster.nodes[at].is_outdated = false;
+                cluster.delete(at);
+            }
+        }
         self.due = step.actions;
     }
 
@@ -139,6 +161,7 @@ impl Operator {
         }
         cluster.log(format!("status: {formation:?}"));
         stored.version += 1;
+        cluster.recorded = formation.as_ref().map(Formation::size);
         stored.formation = formation;
     }
 
@@ -186,6 +209,14 @@ fn read(cluster: &mut SimulatedCluster, faults: Faults) -> CacheReading {
     reading
 }
 
+fn restarts(cluster: &SimulatedCluster) -> Restarts {
+    let outdated = cluster.own().filter(|node| node.is_outdated);
+    Restarts {
+        outdated: outdated.map(|node| node.name.clone()).collect(),
+        is_running: cluster.own().any(|node| node.process.is_none()),
+    }
+}
+
 /// One run: the cluster, the status and the processes of the operator.
 pub(crate) struct Simulation {
     pub(crate) cluster: SimulatedCluster,
@@ -212,13 +243,28 @@ impl Simulation {
         &mut self.dice
     }
 
+    pub(crate) fn resize(&mut self, size: Size) {
+        self.cluster.log(format!("the spec changes to {size:?}"));
+        self.cluster.shape.size = size;
+        self.stored.version += 1;
+    }
+
+    pub(crate) fn outdate_pods(&mut self) {
+        self.cluster.log("the pod template changes");
+        for node in &mut self.cluster.nodes {
+            node.is_outdated = node.exists && !node.is_foreign;
+        }
+    }
+
     pub(crate) fn tick(&mut self) -> Result<(), String> {
         self.cluster.now += TICK;
         self.cluster.start_processes();
         self.cluster.gossip();
         self.cluster.elect();
+        self.cluster.continue_moves();
         self.cluster.move_data();
         for operator in &mut self.operators {
+            self.cluster.shape.restarts = restarts(&self.cluster);
             operator.turn(&mut self.cluster, &mut self.stored, self.faults);
         }
         self.cluster.check();
@@ -247,6 +293,7 @@ impl Simulation {
         let formation = self.stored.formation.as_ref();
         let truth = step(&self.cluster.shape, &self.cluster.read(), formation);
         truth.cause.is_none()
+            && self.cluster.own().count() == self.cluster.shape.size.positions().count()
             && truth.actions.is_empty()
             && formation.is_some_and(|formation| formation.formed)
             && self
@@ -276,18 +323,55 @@ impl Simulation {
 
     /// Checks that no write is lost that all copies contained at the same time.
     pub(crate) fn check_no_data_lost(&self) -> Result<(), String> {
-        for shard in 0..self.cluster.shape.shards {
-            let owner = self.cluster.own().find(|node| {
-                node.volume.me().slots.contains(&shard) && node.volume.me().primary.is_none()
-            });
-            let has = owner.map_or(0, |node| node.volume.data);
-            let replicated = self.cluster.replicated.get(&shard).copied().unwrap_or(0);
+        for key in 0..KEYS {
+            let has = self
+                .cluster
+                .owner(key)
+                .map_or(0, |node| node.volume.data[key]);
+            let replicated = self.cluster.replicated[key];
             if has < replicated {
                 return Err(format!(
-                    "shard {shard} has write {has}, but all copies contained write {replicated}"
+                    "key {key} has write {has}, but all copies contained write {replicated}"
                 ));
             }
         }
         Ok(())
+    }
+
+    /// Checks that exactly the wanted nodes run, with the newest template, even shares of the
+    /// slots, and no majority in one zone.
+    pub(crate) fn check_shape(&self) -> Result<(), String> {
+        let (cluster, size) = (&self.cluster, self.cluster.shape.size);
+        let mut names: Vec<_> = cluster.own().map(|node| node.name.clone()).collect();
+        names.sort();
+        let wanted = size
+            .positions()
+            .map(|(shard, index)| cluster.shape.pod(shard, index));
+        let owners: Vec<_> = cluster
+            .own()
+            .filter(|node| !node.volume.me().slots.is_empty())
+            .collect();
+        let shares: Vec<_> = owners
+            .iter()
+            .map(|node| node.volume.me().slots.len())
+            .collect();
+        let share = u32::from(SLOTS / size.shards);
+        let zone = |node: &&SimulatedNode| ShardZones {
+            primary: ZONES[node.zone],
+            replicas: Vec::new(),
+        };
+        let zones: Vec<_> = owners.iter().map(zone).collect();
+        let is_free = cluster.shape.zones == ZoneRule::AnyMajority;
+        let is_right = wanted.eq(names.iter().cloned())
+            && shares
+                .iter()
+                .all(|slots| (share..=share + 1).contains(slots))
+            && cluster
+                .own()
+                .all(|node| !node.is_outdated && node.volume.open.is_none())
+            && (is_free || crowded_zone(&zones).is_none());
+        is_right.then_some(()).ok_or(format!(
+            "the cache has {names:?} with {shares:?} slots in {zones:?}"
+        ))
     }
 }

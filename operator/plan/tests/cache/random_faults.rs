@@ -6,12 +6,13 @@ use std::{
     thread,
 };
 
-use orlop_plan::cache::{Shape, ZoneRule};
+use orlop_plan::cache::Size;
 
 use crate::{
     cluster::{Millis, SimulatedCluster},
     node::NODE_TIMEOUT,
     operator::{Faults, Simulation},
+    scenarios::shape,
     seed::Dice,
 };
 
@@ -25,8 +26,21 @@ const DISTURBED: (Millis, Millis) = (5_000, 180_000);
 const READY_WITHIN: Millis = 150_000;
 const QUIET_FOR: Millis = 20_000;
 
+/// Further time for a change of the size.
+const RESIZED_WITHIN: Millis = 300_000;
+const SIZES: [(u16, u16); 7] = [(3, 1), (3, 1), (3, 2), (5, 1), (3, 0), (6, 1), (5, 0)];
+
 #[test]
 fn a_cache_recovers_from_random_faults_without_data_loss() {
+    run_seeds(false);
+}
+
+#[test]
+fn a_cache_reaches_its_last_size_despite_random_faults() {
+    run_seeds(true);
+}
+
+fn run_seeds(changes: bool) {
     let only = env::var("ORLOP_SIM_SEED")
         .ok()
         .map(|seed| seed.parse().expect("a number"));
@@ -36,7 +50,7 @@ fn a_cache_recovers_from_random_faults_without_data_loss() {
     let workers = thread::available_parallelism().map_or(1, usize::from);
     let finished: u64 = thread::scope(|scope| {
         let workers: Vec<_> = (0..workers)
-            .map(|_| scope.spawn(|| work(&next, range.end, only.is_some())))
+            .map(|_| scope.spawn(|| work(&next, range.end, only.is_some(), changes)))
             .collect();
         workers
             .into_iter()
@@ -46,7 +60,7 @@ fn a_cache_recovers_from_random_faults_without_data_loss() {
     assert_eq!(finished, range.end - range.start);
 }
 
-fn work(next: &AtomicU64, end: u64, tell_all: bool) -> u64 {
+fn work(next: &AtomicU64, end: u64, tell_all: bool, changes: bool) -> u64 {
     let mut finished = 0;
     loop {
         let seed = next.fetch_add(1, Ordering::Relaxed);
@@ -54,7 +68,7 @@ fn work(next: &AtomicU64, end: u64, tell_all: bool) -> u64 {
             return finished;
         }
         let mut simulation = simulation(seed);
-        let result = run(&mut simulation);
+        let result = run(&mut simulation, changes);
         if tell_all || result.is_err() {
             let trace = &simulation.cluster.trace;
             let from = if tell_all {
@@ -76,20 +90,16 @@ fn work(next: &AtomicU64, end: u64, tell_all: bool) -> u64 {
 }
 
 fn simulation(seed: u64) -> Simulation {
-    let (shards, replicas_per_shard) =
-        *Dice::new(seed).pick(&[(3, 1), (3, 1), (3, 2), (5, 1), (3, 0)]);
-    let shape = Shape {
-        tier: "cache".to_owned(),
-        shards,
-        replicas_per_shard,
-        zones: ZoneRule::MajoritySurvives,
-        promotion: None,
-    };
+    let (shards, replicas_per_shard) = *Dice::new(seed).pick(&SIZES[..5]);
     let operators = if seed.is_multiple_of(3) { 1 } else { 2 };
-    Simulation::new(SimulatedCluster::new(shape, seed), operators, seed)
+    let mut cluster = SimulatedCluster::new(shape(shards, replicas_per_shard), seed);
+    if seed.is_multiple_of(4) {
+        cluster.version = "8.1.0";
+    }
+    Simulation::new(cluster, operators, seed)
 }
 
-fn run(simulation: &mut Simulation) -> Result<(), String> {
+fn run(simulation: &mut Simulation, changes: bool) -> Result<(), String> {
     simulation.faults = Faults {
         node_unread: 30,
         reading_late: 100,
@@ -103,14 +113,32 @@ fn run(simulation: &mut Simulation) -> Result<(), String> {
         simulation.tick()?;
         if simulation.cluster.now >= calm_until {
             calm_until = disturb(simulation);
+            if changes {
+                change_spec(simulation);
+            }
         }
     }
     simulation.faults = Faults::default();
     simulation.cluster.isolated_zones.clear();
     simulation.cluster.log("no more faults");
-    simulation.until_ready(READY_WITHIN)?;
+    simulation.until_ready(READY_WITHIN + if changes { RESIZED_WITHIN } else { 0 })?;
+    simulation.check_shape()?;
     simulation.check_quiet(QUIET_FOR)?;
     simulation.check_no_data_lost()
+}
+
+fn change_spec(simulation: &mut Simulation) {
+    match simulation.chance().below(1_000) {
+        0..4 => {
+            let (shards, replicas_per_shard) = *simulation.chance().pick(&SIZES);
+            simulation.resize(Size {
+                shards,
+                replicas_per_shard,
+            });
+        }
+        4 => simulation.outdate_pods(),
+        _ => {}
+    }
 }
 
 /// Causes a random fault or none. Returns the earliest time of the next fault.
@@ -148,6 +176,7 @@ fn disturb(simulation: &mut Simulation) -> Millis {
         75..78 => {
             simulation.cluster.log("the status is lost");
             simulation.stored.formation = None;
+            simulation.cluster.recorded = None;
             simulation.stored.version += 1;
         }
         78..90 => change_leader(simulation),
@@ -167,7 +196,7 @@ fn disturb(simulation: &mut Simulation) -> Millis {
 /// that copy.
 fn lose_volume(simulation: &mut Simulation, at: usize) -> Millis {
     let now = simulation.cluster.now;
-    let has_replicas = simulation.cluster.shape.replicas_per_shard > 0;
+    let has_replicas = simulation.cluster.shape.size.replicas_per_shard > 0;
     let node = &simulation.cluster.nodes[at];
     if !node.is_foreign && has_replicas && simulation.cluster.can_spare(at) {
         let name = node.name.clone();

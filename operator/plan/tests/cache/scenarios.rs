@@ -1,23 +1,30 @@
 //! Single faults.
 
-use orlop_plan::cache::{CacheCause, Shape, ZoneRule};
+use orlop_plan::cache::{CacheCause, Restarts, Shape, Size, ZoneRule};
 
 use crate::{cluster::SimulatedCluster, operator::Simulation};
 
-fn formed() -> Simulation {
-    let shape = Shape {
+pub(crate) fn shape(shards: u16, replicas_per_shard: u16) -> Shape {
+    Shape {
         tier: "cache".to_owned(),
-        shards: 3,
-        replicas_per_shard: 1,
+        size: Size {
+            shards,
+            replicas_per_shard,
+        },
         zones: ZoneRule::MajoritySurvives,
         promotion: None,
-    };
-    let mut simulation = Simulation::new(SimulatedCluster::new(shape, 7), 1, 7);
+        failover: None,
+        restarts: Restarts::default(),
+    }
+}
+
+pub(crate) fn formed() -> Simulation {
+    let mut simulation = Simulation::new(SimulatedCluster::new(shape(3, 1), 7), 1, 7);
     simulation.until_ready(30_000).unwrap();
     simulation
 }
 
-fn cause(simulation: &Simulation) -> Option<CacheCause> {
+pub(crate) fn cause(simulation: &Simulation) -> Option<CacheCause> {
     simulation.operators[0].last.as_ref().unwrap().cause.clone()
 }
 
@@ -84,7 +91,7 @@ fn replicas_replace_the_primaries_of_an_isolated_zone() {
     }
     assert!(matches!(cause(&simulation), Some(CacheCause::NotAnswering(pods)) if pods.len() == 2));
     let serving = simulation.cluster.own().filter(|node| {
-        node.zone != 1 && node.volume.me().primary.is_none() && node.volume.serves(3)
+        node.zone != 1 && node.volume.me().primary.is_none() && node.volume.serves()
     });
     assert_eq!(serving.count(), 3);
     simulation.cluster.isolated_zones.clear();
@@ -138,10 +145,9 @@ fn the_user_decides_on_a_restarted_replica_while_its_primary_is_away() {
 
     simulation.cluster.shape.promotion = Some(promotion.clone());
     simulation.until_ready(30_000).unwrap_err();
-    let owner = simulation
-        .cluster
-        .own()
-        .find(|node| node.process.is_some() && node.volume.me().slots.contains(&1));
+    let owner = simulation.cluster.own().find(|node| {
+        node.process.is_some() && node.shard == 1 && !node.volume.me().slots.is_empty()
+    });
     assert_eq!(owner.map(|node| &node.name), Some(&promotion.pod));
 
     // The old primary comes back as a replica, and the permission is used up.

@@ -1,4 +1,7 @@
-//! CacheTier: the order of its objects, its formation and its restarts.
+//! CacheTier: the order of its objects, its formation, its changes and its proxy.
+
+mod proxy;
+mod resizing;
 
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
@@ -8,10 +11,11 @@ use orlop_plan::{
     Snapshot, Snapshots, Write,
     cache::{
         CacheReading,
+        action::Command,
         reading::{Node, NodeView, State},
     },
 };
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::pass::{plan, store};
 
@@ -23,6 +27,7 @@ struct Simulation {
     observed: Observed,
     now: Timestamp,
     writes: u64,
+    images: Images,
 }
 
 impl Simulation {
@@ -44,6 +49,7 @@ impl Simulation {
             },
             now: "2026-11-22T12:00:00Z".parse().unwrap(),
             writes: 0,
+            images: Images::default(),
         }
     }
 
@@ -65,7 +71,7 @@ impl Simulation {
     fn pass(&mut self) -> Plan<CacheTierStatus> {
         let settings = Settings {
             cluster_domain: "cluster.local".to_owned(),
-            images: Images::default(),
+            images: self.images.clone(),
         };
         let plan = plan(&self.cache, &self.observed, &settings, self.now);
         for write in plan.writes.clone() {
@@ -77,6 +83,9 @@ impl Simulation {
 
     fn write(&mut self, write: Write) {
         self.writes += 1;
+        if let Write::Delete { name, .. } = &write {
+            return self.observed.children.retain(|it| it.name() != *name);
+        }
         let object = store(&mut self.observed.children, write, self.writes);
         if let Object::StatefulSet(set) = object {
             let status = json!({"replicas": 1, "readyReplicas": 1, "observedGeneration": 1});
@@ -124,6 +133,12 @@ impl Simulation {
         ready.unwrap().reason.clone()
     }
 
+    fn child(&self, kind: Kind, name: &str) -> Option<Value> {
+        let mut children = self.observed.children.iter();
+        let child = children.find(|object| object.name() == ObjectName::new(kind, name));
+        child.map(|object| object.to_value().unwrap())
+    }
+
     fn phase(&self) -> Option<FormationPhase> {
         let formation = self.cache.status.as_ref()?.formation.as_ref()?;
         Some(formation.phase)
@@ -132,13 +147,18 @@ impl Simulation {
 
 /// Answers of six new nodes.
 fn blank() -> CacheReading {
-    reading(|node| line(node, node, false))
+    reading(|node| line(node, node, None))
 }
 
 /// Answers of six nodes in a cluster of three shards.
 fn complete() -> CacheReading {
+    with_primaries(0)
+}
+
+/// Answers of a complete cluster whose primaries have this index.
+fn with_primaries(index: usize) -> CacheReading {
     reading(|node| {
-        let lines: Vec<_> = (0..6).map(|other| line(node, other, true)).collect();
+        let lines: Vec<_> = (0..6).map(|other| line(node, other, Some(index))).collect();
         lines.join("\n")
     })
 }
@@ -146,9 +166,10 @@ fn complete() -> CacheReading {
 fn reading(nodes: impl Fn(usize) -> String) -> CacheReading {
     let node = |number: usize| {
         let (shard, index) = (number / 2, number % 2);
-        let role = match (index, nodes(number).contains("slave")) {
-            (1, true) => "role:slave\r\nmaster_link_status:up",
-            _ => "role:master",
+        let role = if nodes(number).contains("myself,slave") {
+            "role:slave\r\nmaster_link_status:up"
+        } else {
+            "role:master"
         };
         let info = format!("redis_version:7.2.4\r\n{role}\r\n");
         let view = NodeView::parse(&nodes(number), "cluster_state:ok\r\n", &info, 0).unwrap();
@@ -165,18 +186,18 @@ fn reading(nodes: impl Fn(usize) -> String) -> CacheReading {
 }
 
 /// The line about a node in the answer of another one.
-fn line(of: usize, other: usize, formed: bool) -> String {
+fn line(of: usize, other: usize, primaries: Option<usize>) -> String {
     let (shard, index) = (other / 2, other % 2);
     let id = |number: usize| format!("{number:040x}");
     let myself = if of == other { "myself," } else { "" };
-    let (role, primary, slots) = match (formed, index) {
-        (false, _) => ("master", "-".to_owned(), ""),
-        (true, 0) => (
+    let (role, primary, slots) = match primaries {
+        None => ("master", "-".to_owned(), ""),
+        Some(primary) if primary == index => (
             "master",
             "-".to_owned(),
             ["0-5460", "5461-10921", "10922-16383"][shard],
         ),
-        (true, _) => ("slave", id(other - 1), ""),
+        Some(_) => ("slave", id(other ^ 1), ""),
     };
     let id = id(other);
     format!(
@@ -243,22 +264,56 @@ fn a_cache_that_has_lost_its_status_and_its_pods_keeps_all_nodes() {
 fn a_new_configuration_restarts_one_node_at_a_time_of_a_complete_cache() {
     let mut simulation = Simulation::complete();
     simulation.cache.spec.valkey.memory = Some(Quantity::new("64Mi"));
-    let updated = |plan: &Plan<CacheTierStatus>| {
-        let targets = plan.writes.iter().map(Write::target);
-        targets
-            .filter(|target| target.kind == Kind::StatefulSet)
-            .count()
-    };
-    for _ in 0..6 {
-        assert_eq!(updated(&simulation.pass()), 1);
+    for shard in 0..3 {
+        assert_eq!(updated(&simulation.pass()), [format!("cache-{shard}-1")]);
     }
-    assert_eq!(updated(&simulation.pass()), 0);
+    let handover = simulation.pass();
+    assert!(updated(&handover).is_empty());
+    let [Action::Valkey(task)] = &handover.actions[..] else {
+        panic!("{:?}", handover.actions);
+    };
+    assert_eq!(
+        (&*task.action.node.name, &task.action.command),
+        ("cache-0-1-0", &Command::Failover)
+    );
+    simulation.answers(with_primaries(1));
+    for shard in 0..3 {
+        assert_eq!(updated(&simulation.pass()), [format!("cache-{shard}-0")]);
+    }
+    assert!(updated(&simulation.pass()).is_empty());
 
     simulation.cache.spec.valkey.memory = Some(Quantity::new("96Mi"));
     let mut reading = complete();
     reading.nodes.get_mut("cache-2-1-0").unwrap().state = State::Unreachable("refused".to_owned());
     simulation.answers(reading);
-    assert_eq!(updated(&simulation.pass()), 0);
+    assert!(updated(&simulation.pass()).is_empty());
+}
+
+#[test]
+fn a_removed_option_also_restarts_one_node_at_a_time() {
+    let mut simulation = Simulation::complete();
+    let selector = serde_json::from_value(json!({"disk": "ssd"})).unwrap();
+    simulation.cache.spec.pods.node_selector = selector;
+    restart_all(&mut simulation);
+    simulation.cache.spec.pods.node_selector.clear();
+    assert_eq!(updated(&simulation.pass()), ["cache-0-0"]);
+}
+
+/// Names of the written StatefulSets.
+fn updated(plan: &Plan<CacheTierStatus>) -> Vec<String> {
+    let targets = plan.writes.iter().map(Write::target);
+    let sets = targets.filter(|target| target.kind == Kind::StatefulSet);
+    sets.map(|target| target.name).collect()
+}
+
+/// Restarts the replicas, and the primaries after their failovers.
+fn restart_all(simulation: &mut Simulation) {
+    for primaries in [0, 1] {
+        simulation.answers(with_primaries(primaries));
+        for _ in 0..4 {
+            simulation.pass();
+        }
+    }
 }
 
 #[test]
@@ -286,15 +341,6 @@ fn names_that_are_too_long_for_the_nodes_are_invalid() {
         simulation.pass();
         assert_eq!(simulation.ready(), reason.as_str(), "{length} characters");
     }
-}
-
-#[test]
-fn the_number_of_shards_cannot_be_changed() {
-    let mut simulation = Simulation::complete();
-    simulation.cache.spec.valkey.shards = Some(5);
-    let plan = simulation.pass();
-    assert_eq!(simulation.ready(), Reason::InvalidSpec.as_str());
-    assert_eq!((plan.writes, plan.actions), (Vec::new(), Vec::new()));
 }
 
 #[test]
@@ -334,10 +380,7 @@ fn writes_that_fail_on_a_full_volume_are_reported() {
 fn more_memory_for_an_existing_volume_is_a_warning() {
     let mut simulation = Simulation::complete();
     simulation.cache.spec.valkey.memory = Some(Quantity::new("4Gi"));
-    // One pass for each of the six nodes, and one that reports the result.
-    for _ in 0..7 {
-        simulation.pass();
-    }
+    restart_all(&mut simulation);
     assert_eq!(simulation.ready(), Reason::Available.as_str());
     let status = simulation.cache.status.as_ref().unwrap();
     let ready = status.conditions.iter().find(|it| it.type_ == "Ready");

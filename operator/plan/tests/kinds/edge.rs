@@ -408,6 +408,7 @@ fn nginx_accepts_the_configuration() {
         {"name": "rpc", "path": "/rpc", "protocol": "GRPC"},
         {"name": "host", "path": "/", "host": "shop.example.com", "cors": cors},
         {"name": "below", "path": "/", "host": "*.example.com"},
+        {"name": "cached", "path": "/cached", "cdn": {"ttl": "1m", "edgeTtl": "1s", "keys": ["a"]}},
     ]);
     let mut edge = json!({
         "trustedProxies": ["10.0.0.0/8", "2001:db8::/32"],

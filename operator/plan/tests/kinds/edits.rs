@@ -27,7 +27,7 @@ fn every_edit_of_the_objects_of_a_database_is_corrected() {
 #[test]
 fn every_edit_of_the_objects_of_a_cache_is_corrected() {
     let spec = json!({"valkey": {"shards": 3, "replicasPerShard": 0, "memory": "32Mi"}});
-    Simulation::<CacheTier>::of("CacheTier", &spec).corrects_every_edit(10);
+    Simulation::<CacheTier>::of("CacheTier", &spec).corrects_every_edit(12);
 }
 
 #[test]

@@ -5,6 +5,7 @@
 
 mod broker;
 mod cache_tier;
+mod cdn;
 mod compatibility;
 mod database;
 mod edge;

@@ -147,7 +147,7 @@ fn pass<P: Reconcile>(object: &P, observed: &Observed) -> Plan<P::Status> {
     plan(object, observed, &settings(), Timestamp::UNIX_EPOCH)
 }
 
-fn settings() -> Settings {
+pub(crate) fn settings() -> Settings {
     Settings {
         cluster_domain: "cluster.local".to_owned(),
         images: Images {

@@ -60,8 +60,14 @@ spec:
       storage: 2Gi
       evictionPolicy: AllKeysLru
       resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
+    proxy:
+      replicas: 3
+      image: registry.example/shop/proxy:1
+      memory: 32Mi
+      maxAge: 2s
+      resources: {requests: {cpu: 100m}, limits: {memory: 512Mi}}
     zoneMajority: Allow
-    classes: [{name: product, prefix: "product:", ttl: 5m}]
+    classes: [{name: product, prefix: "product:", ttl: 5m, nearCache: {ttl: 1m, stale: 2s}}]
     deletion: Delete
     imagePullSecrets: [{name: registry}]
     tolerations:
@@ -70,6 +76,8 @@ spec:
     nodeSelector: {disk: ssd}
   - name: other
     valkey:
+      resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
+    proxy:
       resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
   - {name: tiny, valkey: {}}
   brokers:
@@ -175,6 +183,10 @@ spec:
       timeout: 5m
       buffering: Responses
       cors: {origins: ["http://localhost:5173", "https://*.example.com"]}
+    - name: assets
+      path: /assets
+      cdn: {ttl: 5m, staleWhileRevalidate: 30s, staleIfError: 24h, keys: [catalog], edgeTtl: 2s}
+    - {name: pages, path: /pages, cdn: {ttl: 1h, purge: {format: Fastly, secretName: cdn}}}
   - name: api
     image: api
     port: 80
@@ -311,6 +323,8 @@ spec:
       buffering: Responses
       cors: {origins: ["https://pages.example.com"]}
     - {name: reports, path: /reports, cors: {origins: ["https://pages.example.com"], credentials: true}}
+    - {name: prices, path: /prices, cdn: {ttl: 5m, staleWhileRevalidate: 30s, staleIfError: 24h, keys: [catalog], edgeTtl: 2s}}
+    - {name: products, path: /products, cdn: {ttl: 1h, purge: {format: Cloudflare, secretName: cdn}}}
   - name: plain-api
     database: db
     types: [{name: Product}]

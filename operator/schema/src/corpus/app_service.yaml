@@ -120,6 +120,7 @@ apiVersion: orlop.dev/v1alpha1
 kind: AppService
 metadata: {name: served}
 spec:
+  cdn: {purge: {format: Fastly, secretName: cdn}}
   api:
     database: shop-db
     cache: shop-cache

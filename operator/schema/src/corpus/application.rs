@@ -166,6 +166,29 @@ pub(super) fn cors() -> Vec<Relation<'static>> {
     ]
 }
 
+pub(super) fn cdn() -> Vec<Relation<'static>> {
+    let route = |protocol: &str, cdn: Value| {
+        let route = json!([{"name": "a", "path": "/a", "protocol": protocol, "cdn": cdn}]);
+        vec![("/spec/services/0/routes".to_owned(), route)]
+    };
+    let purge = json!({"format": "Fastly", "secretName": "cdn"});
+    vec![
+        (
+            "a CDN for gRPC".to_owned(),
+            route("GRPC", json!({"ttl": "1m"})),
+            Some("spec.services[0].routes[0]"),
+        ),
+        (
+            "a purge of the edge's cache".to_owned(),
+            route(
+                "HTTP",
+                json!({"ttl": "1m", "edgeTtl": "1s", "purge": purge}),
+            ),
+            Some("spec.services[0].routes[0].cdn"),
+        ),
+    ]
+}
+
 /// For the seed in which a worker has a broker, a queue and a handler, and an API has a database and a
 /// cache.
 pub(super) fn components() -> Vec<Relation<'static>> {

@@ -14,9 +14,15 @@ spec:
     storage: 2Gi
     evictionPolicy: AllKeysLru
     resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
+  proxy:
+    replicas: 3
+    image: registry.example/shop/proxy:1
+    memory: 32Mi
+    maxAge: 2s
+    resources: {requests: {cpu: 100m}, limits: {memory: 512Mi}}
   zoneMajority: Allow
   classes:
-  - {name: product, prefix: "product:", ttl: 5m}
+  - {name: product, prefix: "product:", ttl: 5m, nearCache: {ttl: 1m, stale: 2s}}
   deletion: Delete
   imagePullSecrets: [{name: registry}]
   tolerations:
@@ -29,4 +35,6 @@ kind: CacheTier
 metadata: {name: small}
 spec:
   valkey:
+    resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
+  proxy:
     resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}

@@ -14,6 +14,7 @@ pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
             relations.extend(of_seed(0, application::routes()));
             relations.extend(of_seed(0, application::object_names()));
             relations.extend(of_seed(0, application::cors()));
+            relations.extend(of_seed(0, application::cdn()));
             for (pointer, field) in [
                 ("/spec/services/0/resources", "spec.services[0].resources"),
                 ("/spec/edge/resources", "spec.edge.resources"),

@@ -51,6 +51,11 @@ pub(super) fn image_or_api() -> Vec<Relation<'static>> {
             Some("spec"),
         ),
         spec(
+            "an image with a CDN",
+            json!({"image": "web", "port": 80, "cdn": {}}),
+            Some("spec"),
+        ),
+        spec(
             "an image with classes",
             json!({
                 "image": "web",

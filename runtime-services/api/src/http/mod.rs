@@ -24,7 +24,7 @@ use tokio::{
 use tokio_util::task::TaskTracker;
 use tracing::Instrument as _;
 
-use crate::{config::Config, metrics::Metrics, openapi, request::etag, store::Store};
+use crate::{cdn::Keys, config::Config, metrics::Metrics, openapi, request::etag, store::Store};
 use problem::Problem;
 use route::{Route, Routes};
 
@@ -40,6 +40,8 @@ pub(crate) struct Api {
     store: Arc<Store>,
     metrics: Metrics,
     openapi: Document,
+    /// Set if responses have surrogate keys.
+    keys: Option<Keys>,
     body_bytes_max: usize,
     request_timeout: Duration,
     slots: Semaphore,
@@ -63,6 +65,7 @@ impl Api {
     ) -> Self {
         let json = Bytes::from(openapi::document(&config.settings, &model).to_string());
         let limits = &config.settings.limits;
+        let cdn = config.settings.cdn.as_ref();
         Self {
             routes: Routes::new(&config.settings.base_path, &model),
             model,
@@ -72,6 +75,7 @@ impl Api {
                 tag: etag::of_bytes(&json),
                 json,
             },
+            keys: cdn.map(|cdn| Keys::new(&cdn.key_prefix)),
             body_bytes_max: limits.body_bytes.try_into().unwrap_or(usize::MAX),
             request_timeout: Duration::from_millis(u64::from(limits.request_millis)),
             slots: Semaphore::new(REQUESTS_MAX),

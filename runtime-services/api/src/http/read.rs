@@ -34,6 +34,7 @@ impl Api {
             let status = HeaderValue::from_static(lookup.header());
             response.headers_mut().insert("cache-status", status);
         }
+        self.add_keys(&mut response, entity, Some(id), &include)?;
         Ok(response)
     }
 
@@ -54,7 +55,25 @@ impl Api {
                 .headers_mut()
                 .insert(header::LINK, header_value(&link)?);
         }
+        self.add_keys(&mut response, entity, None, &list.include)?;
         Ok(response)
+    }
+
+    /// Adds the surrogate keys of an object or a list, in the formats of Fastly and of Cloudflare.
+    fn add_keys(
+        &self,
+        response: &mut Response,
+        entity: EntityId,
+        id: Option<Uuid>,
+        include: &Include,
+    ) -> Result<(), Problem> {
+        if let Some(keys) = &self.keys {
+            let keys = keys.of_response(&self.model, entity, id, include);
+            let headers = response.headers_mut();
+            headers.insert("surrogate-key", header_value(&keys.join(" "))?);
+            headers.insert("cache-tag", header_value(&keys.join(","))?);
+        }
+        Ok(())
     }
 
     /// Parses the query of one object, which allows only `include`.

@@ -8,7 +8,7 @@
 use std::{collections::BTreeMap, error::Error, iter, time::Duration};
 
 use deadpool_postgres::{Client, ClientWrapper, Pool, Transaction};
-use orlop_contract::types::Model;
+use orlop_contract::{api::ApiConfig, types::Model};
 use thiserror::Error;
 use tokio_postgres::{error::SqlState, types::Type};
 
@@ -95,11 +95,15 @@ impl From<tokio_postgres::Error> for MigrateError {
 ///
 /// # Errors
 /// If the tables cannot be changed as declared.
-pub(crate) async fn migrate(pool: &Pool, schema: &str, model: &Model) -> Result<(), MigrateError> {
+pub(crate) async fn migrate(
+    pool: &Pool,
+    settings: &ApiConfig,
+    model: &Model,
+) -> Result<(), MigrateError> {
     let declared = Schema::of(model);
     let mut pause = PAUSE.0;
     loop {
-        match try_migrate(pool, schema, &declared).await {
+        match try_migrate(pool, settings, &declared).await {
             Err(error) if error.is_transient() => {
                 let error = &error as &dyn Error;
                 tracing::warn!(error, "the tables are not ready; trying again");
@@ -111,10 +115,18 @@ pub(crate) async fn migrate(pool: &Pool, schema: &str, model: &Model) -> Result<
     }
 }
 
-async fn try_migrate(pool: &Pool, schema: &str, declared: &Schema) -> Result<(), MigrateError> {
+async fn try_migrate(
+    pool: &Pool,
+    settings: &ApiConfig,
+    declared: &Schema,
+) -> Result<(), MigrateError> {
+    let schema = &settings.schema;
     let lock = lock(pool, schema).await?;
     let mut session = open_session(pool).await?;
     create_internal_tables(&mut session, schema).await?;
+    if settings.cdn.as_ref().is_some_and(|cdn| cdn.purge.is_some()) {
+        session.batch_execute(crate::cdn::SCHEMA).await?;
+    }
     let recorded = recorded(&session).await?;
     let existing = existing(&session, schema).await?;
     let migration =

@@ -24,6 +24,7 @@ use uuid::Uuid;
 
 use crate::{
     cache::{Cache, Key, RowFormat},
+    cdn::Queue,
     config::Config,
     events::Waker,
     request::{etag, include::Include},
@@ -52,6 +53,8 @@ pub(crate) struct Store {
     cache: Cache,
     /// Wakes the relay after each commit, if events are published.
     relay: Option<Waker>,
+    /// Takes the keys of each change, if a CDN is purged.
+    purges: Option<Queue>,
     constraints: Constraints,
     /// By entity.
     representations: Vec<Representation>,
@@ -73,6 +76,7 @@ impl Store {
         pool: Pool,
         cache: Cache,
         relay: Option<Waker>,
+        purges: Option<Queue>,
     ) -> Self {
         let representations = model
             .entities()
@@ -85,6 +89,7 @@ impl Store {
             pool,
             cache,
             relay,
+            purges,
         }
     }
 

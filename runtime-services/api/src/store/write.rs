@@ -1,7 +1,8 @@
 //! Creates, updates and deletes objects.
 //!
-//! Each request is one transaction, which also contains its events. The cache is invalidated
-//! between the commit and the response.
+//! Each request is one transaction, which also contains its events and its purges. The cache is
+//! invalidated between the commit and the response. The CDN is purged after the cache, because it
+//! reads from it again.
 
 use std::collections::BTreeMap;
 
@@ -73,6 +74,7 @@ impl Store {
         // The cache contains no missing objects, so there is nothing to invalidate.
         transaction.commit().await?;
         self.wake_relay();
+        self.wake_purger();
         Ok(response)
     }
 
@@ -107,6 +109,7 @@ impl Store {
             };
             let declared = self.model.entity(entity);
             publish(&transaction, declared, EventOn::Updated, &written).await?;
+            self.purge(&transaction, entity, &[id]).await?;
             Ok(row.clone())
         }
         .await;
@@ -117,6 +120,7 @@ impl Store {
         transaction.commit().await?;
         self.wake_relay();
         invalidation.complete(&client).await?;
+        self.wake_purger();
         Ok(row)
     }
 
@@ -154,6 +158,7 @@ impl Store {
         transaction.commit().await?;
         self.wake_relay();
         invalidation.complete(&client).await?;
+        self.wake_purger();
         Ok(())
     }
 
@@ -161,6 +166,26 @@ impl Store {
         if let Some(relay) = &self.relay {
             relay.wake();
         }
+    }
+
+    fn wake_purger(&self) {
+        if let Some(purges) = &self.purges {
+            purges.wake();
+        }
+    }
+
+    /// Queues the keys of the changed objects and of all lists of their type.
+    async fn purge(
+        &self,
+        transaction: &Transaction<'_>,
+        entity: EntityId,
+        ids: &[Uuid],
+    ) -> Result<(), StoreError> {
+        if let Some(purges) = &self.purges {
+            let declared = self.model.entity(entity);
+            purges.add(transaction, declared, ids).await?;
+        }
+        Ok(())
     }
 
     async fn insert(
@@ -181,6 +206,8 @@ impl Store {
                 let written = self.write(transaction, &sql).await?;
                 let declared = self.model.entity(entity);
                 publish(transaction, declared, EventOn::Created, &written).await?;
+                // No response contains a new object yet.
+                self.purge(transaction, entity, &[]).await?;
                 created = created.or_else(|| written.into_iter().next());
             }
             level = level
@@ -286,6 +313,7 @@ impl Store {
             let deleted: Vec<_> = rows.iter().map(written).collect::<Result<_, _>>()?;
             let declared = self.model.entity(*entity);
             publish(transaction, declared, EventOn::Deleted, &deleted).await?;
+            self.purge(transaction, *entity, ids).await?;
         }
         Ok(())
     }

@@ -102,8 +102,10 @@ impl Client {
     ) -> Result<Answer, Box<dyn std::error::Error + Send + Sync>> {
         let mut request = Request::builder()
             .method(Method::from_bytes(method.as_bytes())?)
-            .uri(path)
-            .header("host", "api");
+            .uri(path);
+        if headers.iter().all(|(name, _)| *name != "host") {
+            request = request.header("host", "api");
+        }
         for (name, value) in headers {
             request = request.header(*name, *value);
         }

@@ -39,6 +39,7 @@ pub(crate) fn config(types: Value) -> ApiConfig {
         schema: SCHEMA.into(),
         types: serde_json::from_value(types).unwrap(),
         cache_classes: Vec::new(),
+        cdn: None,
         limits: ApiLimits::default(),
     }
 }
@@ -69,6 +70,8 @@ impl TestServer {
             redis_nodes: None,
             // No broker listens there, so events stay in the outbox.
             amqp_url: Some("amqp://127.0.0.1:1".into()),
+            purge_url: None,
+            purge_token: None,
         };
         let service = Service::bind(Config::new(settings).unwrap(), &addresses)
             .await

@@ -156,7 +156,7 @@ fn helm_does_not_change_the_dashboards_and_they_name_no_data_source() {
 fn monitors_and_alerts_cover_the_watched_namespaces() {
     let objects = with_monitoring(&[r#"operator.watchNamespaces=["bay","1"]"#]);
     let monitors = of_kind(&objects, "PodMonitor");
-    assert_eq!(monitors.len(), 5);
+    assert_eq!(monitors.len(), 6);
     for monitor in monitors {
         let namespaces = &monitor["spec"]["namespaceSelector"];
         assert_eq!(*namespaces, json!({"matchNames": ["bay", "1"]}));

@@ -38,13 +38,30 @@ pub enum Command {
     /// `CLUSTER FAILOVER FORCE`. The other primaries elect the replica although its own primary
     /// does not answer.
     Promote,
+    /// `CLUSTER REPLICATE NO ONE`. Makes a replica in a shard without slots an empty primary.
+    Detach,
+    /// `CLUSTER MIGRATESLOTS`. Starts an atomic move of slots with their keys.
+    MoveSlots(Transfer),
+    /// `CLUSTER SETSLOT` and `MIGRATE`. Moves slots key by key, as many as fit into a short time.
+    MoveKeys(Transfer),
+    /// `CLUSTER SETSLOT STABLE`. Removes the mark of a slot whose move is complete.
+    CloseSlot(SlotRange),
+}
+
+/// Slots, and the primary that gets them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Transfer {
+    pub slots: SlotRange,
+    pub target: NodeRef,
+    /// Whether the target has no slots yet. It needs the functions of the source then.
+    pub is_first: bool,
 }
 
 impl Command {
     /// The command and its arguments. `port` is the port for clients, which is the same on all
-    /// nodes.
+    /// nodes. `None` for [`Self::MoveKeys`], which needs many commands.
     #[must_use]
-    pub fn words(&self, port: u16) -> Vec<String> {
+    pub fn words(&self, port: u16) -> Option<Vec<String>> {
         let words: Vec<String> = match self {
             Self::SetConfigEpoch(epoch) => vec!["SET-CONFIG-EPOCH".into(), epoch.to_string()],
             Self::Meet(peer) => {
@@ -59,8 +76,21 @@ impl Command {
             Self::Forget(lost) => vec!["FORGET".into(), lost.to_string()],
             Self::Failover => vec!["FAILOVER".into()],
             Self::Promote => vec!["FAILOVER".into(), "FORCE".into()],
+            Self::Detach => vec!["REPLICATE".into(), "NO".into(), "ONE".into()],
+            Self::MoveSlots(Transfer { slots, target, .. }) => vec![
+                "MIGRATESLOTS".into(),
+                "SLOTSRANGE".into(),
+                slots.first().to_string(),
+                slots.last().to_string(),
+                "NODE".into(),
+                target.id.to_string(),
+            ],
+            Self::MoveKeys(_) => return None,
+            Self::CloseSlot(slot) => {
+                vec!["SETSLOT".into(), slot.first().to_string(), "STABLE".into()]
+            }
         };
-        std::iter::once("CLUSTER".to_owned()).chain(words).collect()
+        Some(std::iter::once("CLUSTER".to_owned()).chain(words).collect())
     }
 }
 
@@ -75,6 +105,15 @@ impl fmt::Display for Action {
             Command::Forget(lost) => write!(f, "remove lost node {lost} from {node}"),
             Command::Failover => write!(f, "fail over to {node} with the consent of its primary"),
             Command::Promote => write!(f, "promote {node} without its primary"),
+            Command::Detach => write!(f, "make {node} the primary of its empty shard"),
+            Command::MoveSlots(it) | Command::MoveKeys(it) => {
+                write!(
+                    f,
+                    "move slots {} from {node} to {}",
+                    it.slots, it.target.name
+                )
+            }
+            Command::CloseSlot(slot) => write!(f, "close slot {} on {node}", slot.first()),
         }
     }
 }
@@ -84,9 +123,7 @@ mod tests {
     use super::*;
 
     /// Arguments that destroy data or bypass the agreement of the cluster.
-    const FORBIDDEN: [&str; 6] = [
-        "FLUSHALL", "FLUSHDB", "RESET", "TAKEOVER", "DELSLOTS", "SETSLOT",
-    ];
+    const FORBIDDEN: [&str; 5] = ["FLUSHALL", "FLUSHDB", "RESET", "TAKEOVER", "DELSLOTS"];
 
     #[test]
     fn no_command_destroys_data_or_bypasses_the_cluster() {
@@ -98,12 +135,19 @@ mod tests {
         };
         let all = [
             Command::SetConfigEpoch(1),
-            Command::Meet(peer),
+            Command::Meet(peer.clone()),
             Command::AddSlots(SlotRange::of_shard(0, 3)),
             Command::Replicate(id.clone()),
             Command::Forget(id),
             Command::Failover,
             Command::Promote,
+            Command::Detach,
+            Command::MoveSlots(Transfer {
+                slots: SlotRange::of_shard(0, 3),
+                target: peer,
+                is_first: false,
+            }),
+            Command::CloseSlot(SlotRange::of_shard(0, 3)),
         ];
         for command in &all {
             // A new command must be added to the list above.
@@ -114,9 +158,15 @@ mod tests {
                 | Command::Replicate(_)
                 | Command::Forget(_)
                 | Command::Failover
-                | Command::Promote => {}
+                | Command::Promote
+                | Command::Detach
+                | Command::MoveSlots(_)
+                | Command::MoveKeys(_)
+                | Command::CloseSlot(_) => {}
             }
-            let words = command.words(6379);
+            let words = command.words(6379).unwrap();
+            // Any other form gives a slot to a node without its keys.
+            assert!(words[1] != "SETSLOT" || words[3] == "STABLE", "{words:?}");
             assert!(
                 words.iter().all(|word| !FORBIDDEN.contains(&word.as_str())),
                 "{words:?}"
@@ -124,7 +174,10 @@ mod tests {
             let is_forced = words.iter().any(|word| word == "FORCE");
             assert_eq!(is_forced, *command == Command::Promote, "{words:?}");
         }
-        assert_eq!(all[1].words(6379), ["CLUSTER", "MEET", "192.0.2.1", "6379"]);
-        assert_eq!(all[5].words(6379), ["CLUSTER", "FAILOVER"]);
+        assert_eq!(
+            all[1].words(6379).unwrap(),
+            ["CLUSTER", "MEET", "192.0.2.1", "6379"]
+        );
+        assert_eq!(all[5].words(6379).unwrap(), ["CLUSTER", "FAILOVER"]);
     }
 }

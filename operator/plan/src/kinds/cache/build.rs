@@ -14,7 +14,9 @@ use k8s_openapi::{
         policy::v1::PodDisruptionBudget,
     },
     apimachinery::pkg::{
-        api::resource::Quantity, apis::meta::v1::LabelSelector, util::intstr::IntOrString,
+        api::resource::Quantity,
+        apis::meta::v1::{LabelSelector, LabelSelectorRequirement},
+        util::intstr::IntOrString,
     },
 };
 use serde_json::json;
@@ -24,14 +26,16 @@ use super::{
         self, ACCESS_PATH, APP_USER, BUS_PORT, CONF, CONFIG_PATH, DATA_PATH, PORT, Passwords,
         REPLICATION, USERS,
     },
+    proxy,
     shape::ZoneRule,
     sizes,
     validate::ValidatedCache,
+    volumes,
 };
 use crate::{
     Object, Observed,
     engine::diff::fingerprint,
-    kinds::tier::{self, Credential, Credentials, DataNodes, Mounted},
+    kinds::tier::{self, Credential, Credentials, DataNodes, Mounted, Rendering},
     kube::{labels, pods},
 };
 
@@ -92,8 +96,13 @@ impl CacheCredentials {
 pub(super) fn keep_rendering(
     cache: &ValidatedCache,
     credentials: &CacheCredentials,
+    nodes: &[(u16, u16)],
     observed: &Observed,
 ) -> ValidatedCache {
+    // The users of rendering 1 may not move slots.
+    if cache.is_resharding && Rendering::of_tier(observed) == Some(Rendering::V1) {
+        return cache.clone();
+    }
     let as_existing = |cache: &ValidatedCache, rendering| {
         let mut cache = cache.clone();
         cache.rendering = rendering;
@@ -103,16 +112,17 @@ pub(super) fn keep_rendering(
         cache
     };
     tier::choose(cache.clone(), observed, as_existing, |cache| {
-        stateful_sets(cache, credentials, true)
+        stateful_sets(cache, credentials, nodes, observed)
     })
 }
 
-/// All objects in the order in which they are applied. Referenced objects come first. Without
-/// `all_nodes`, only the first node of each shard is included.
+/// All objects in the order in which they are applied. Referenced objects come first. `nodes`: shard
+/// and index of each node.
 pub(super) fn objects(
     cache: &ValidatedCache,
     credentials: &CacheCredentials,
-    all_nodes: bool,
+    nodes: &[(u16, u16)],
+    observed: &Observed,
 ) -> Vec<Object> {
     let CacheCredentials(all) = credentials;
     let mut objects: Vec<Object> = vec![
@@ -121,32 +131,34 @@ pub(super) fn objects(
         binding(cache, all).into(),
         config_map(cache).into(),
         nodes_service(cache).into(),
-        service(cache).into(),
+        service(cache, proxy::serves(cache, observed)).into(),
         disruption_budget(cache).into(),
     ];
-    let stateful_sets = stateful_sets(cache, credentials, all_nodes);
+    let stateful_sets = stateful_sets(cache, credentials, nodes, observed);
     objects.extend(stateful_sets.into_iter().map(Object::from));
+    objects.extend(proxy::objects(cache, all.get(PASSWORD)));
     objects
 }
 
-/// One StatefulSet for each node. Replicas avoid the zone of their primary, so it must be scheduled
-/// first.
+/// One StatefulSet for each node.
 fn stateful_sets(
     cache: &ValidatedCache,
     credentials: &CacheCredentials,
-    all_nodes: bool,
+    nodes: &[(u16, u16)],
+    observed: &Observed,
 ) -> Vec<StatefulSet> {
     let passwords = credentials.passwords();
     let config = fingerprint(&json!([
         config::conf(cache),
-        config::users(&passwords),
+        config::users(&passwords, cache.rendering),
         config::replication(&passwords),
     ]));
-    let positions = cache.shape.positions();
-    positions
-        .filter(|(_, index)| all_nodes || *index == 0)
-        .map(|(shard, index)| node(cache, shard, index, config.clone()).stateful_set(&cache.tier))
-        .collect()
+    let stateful_set = |&(shard, index): &(u16, u16)| {
+        let storage =
+            volumes::template_size(cache, &cache.shape.stateful_set(shard, index), observed);
+        node(cache, (shard, index), storage, config.clone()).stateful_set(&cache.tier)
+    };
+    nodes.iter().map(stateful_set).collect()
 }
 
 /// Names of the Secrets of the cache `tier`.
@@ -156,7 +168,7 @@ pub(super) fn secrets(tier: &str) -> Vec<String> {
         .into()
 }
 
-/// DNS name of the Service for clients. It reaches any node.
+/// DNS name of the Service for clients. It reaches the proxy, or else any node.
 pub(super) fn host(cache: &ValidatedCache) -> String {
     cache.tier.host(&cache.tier.name, &cache.cluster_domain)
 }
@@ -166,7 +178,7 @@ pub(super) fn host(cache: &ValidatedCache) -> String {
 fn access(cache: &ValidatedCache, credentials: &CacheCredentials) -> Secret {
     let passwords = credentials.passwords();
     let files = [
-        (USERS, config::users(&passwords)),
+        (USERS, config::users(&passwords, cache.rendering)),
         (REPLICATION, config::replication(&passwords)),
     ];
     let files = files.map(|(name, text)| (name.to_owned(), ByteString(text.into_bytes())));
@@ -184,6 +196,7 @@ fn binding(cache: &ValidatedCache, credentials: &Credentials) -> Secret {
     let nodes = cache.tier.host(&nodes_name(cache), &cache.cluster_domain);
     let nodes: Vec<_> = cache
         .shape
+        .size
         .positions()
         .map(|(shard, index)| format!("{}.{nodes}:{PORT}", cache.shape.pod(shard, index)))
         .collect();
@@ -230,13 +243,22 @@ fn nodes_service(cache: &ValidatedCache) -> Service {
     }
 }
 
-fn service(cache: &ValidatedCache) -> Service {
+fn service(cache: &ValidatedCache, leads_to_proxy: bool) -> Service {
+    let (selector, target) = if leads_to_proxy {
+        (proxy::proxy_selector(&cache.tier.name), proxy::PORT_NAME)
+    } else {
+        (cache.tier.selector(), PORTS[0].0)
+    };
+    let port = ServicePort {
+        target_port: Some(IntOrString::String(target.to_owned())),
+        ..service_port(PORTS[0])
+    };
     Service {
         metadata: cache.tier.metadata(cache.tier.name.clone()),
         spec: Some(ServiceSpec {
             type_: Some("ClusterIP".to_owned()),
-            selector: Some(cache.tier.selector()),
-            ports: Some(vec![service_port(PORTS[0])]),
+            selector: Some(selector),
+            ports: Some(vec![port]),
             ..ServiceSpec::default()
         }),
         ..Service::default()
@@ -255,14 +277,29 @@ fn service_port((name, number): (&str, u16)) -> ServicePort {
 
 /// Allows voluntary disruptions of one node at a time.
 fn disruption_budget(cache: &ValidatedCache) -> PodDisruptionBudget {
+    // The pods of the proxy have their own budget, and a pod in two budgets cannot be evicted.
+    let only_nodes = LabelSelectorRequirement {
+        key: labels::SHARD.to_owned(),
+        operator: "Exists".to_owned(),
+        values: None,
+    };
+    let selector = LabelSelector {
+        match_expressions: cache.effective.proxy_replicas.map(|_| vec![only_nodes]),
+        ..label_selector_of(cache.tier.selector())
+    };
     PodDisruptionBudget {
         metadata: cache.tier.metadata(cache.tier.name.clone()),
-        spec: Some(pods::one_by_one(label_selector_of(cache.tier.selector()))),
+        spec: Some(pods::one_by_one(selector)),
         ..PodDisruptionBudget::default()
     }
 }
 
-fn node(cache: &ValidatedCache, shard: u16, index: u16, config: String) -> DataNodes<'_> {
+fn node(
+    cache: &ValidatedCache,
+    (shard, index): (u16, u16),
+    storage: Quantity,
+    config: String,
+) -> DataNodes<'_> {
     let default_resources = || sizes::resources(cache.memory, cache.rendering);
     let resources = cache.resources.clone().unwrap_or_else(default_resources);
     DataNodes {
@@ -287,7 +324,7 @@ fn node(cache: &ValidatedCache, shard: u16, index: u16, config: String) -> DataN
         env: vec![pod_ip()],
         ports: PORTS.map(|(name, number)| (name, i32::from(number))).into(),
         data_path: DATA_PATH,
-        storage: Quantity(cache.effective.storage.to_string()),
+        storage,
         shared_memory: None,
         mounted: vec![
             Mounted::config_map(cache.tier.object_name("config"), CONFIG_PATH),
@@ -371,7 +408,7 @@ fn spread_over_zones(cache: &ValidatedCache, index: u16) -> TopologySpreadConstr
     }
 }
 
-fn label_selector_of(labels: BTreeMap<String, String>) -> LabelSelector {
+pub(super) fn label_selector_of(labels: BTreeMap<String, String>) -> LabelSelector {
     LabelSelector {
         match_labels: Some(labels),
         ..LabelSelector::default()

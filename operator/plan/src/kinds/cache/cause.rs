@@ -4,7 +4,10 @@ use std::fmt;
 
 use orlop_crds::Reason;
 
-use super::shape::Promotion;
+use super::{
+    placement::{ShardZones, crowded_zone},
+    shape::Promotion,
+};
 
 /// What the cache waits for, or what prevents it from being complete.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,10 +37,28 @@ pub enum CacheCause {
     PromotionNeeded { shard: u16, promotion: Promotion },
     /// A primary moves to another zone.
     BalancingZones { shard: u16 },
+    /// A primary hands over because the user asks for it.
+    FailoverRequested { shard: u16 },
+    /// Nodes restart one by one.
+    Restarting,
+    /// New nodes are being recorded.
+    AddingNodes,
+    /// Slots move until each of this number of shards has its share.
+    MovingSlots { shards: u16 },
+    /// Nodes that are no longer wanted leave the cluster.
+    RemovingNodes,
+    /// Even the move of a single slot fails.
+    MoveFails { pod: String, message: String },
+    /// The keys would fill this share of the memory of the wanted shards.
+    TooFull { shards: u16, percent: u32 },
+    /// All nodes of a shard without slots are replicas.
+    NoPrimary { shard: u16 },
+    /// Slots belong to no node of the cache, although each shard has its primary.
+    OwnersMissing,
     /// No node of a shard answers.
     ShardDown { shard: u16, pods: Vec<String> },
     /// The primaries that answer are no majority, so no replica can be promoted.
-    NoMajority { primaries: usize, shards: u16 },
+    NoMajority { primaries: usize, shards: usize },
     /// The volumes with a shard's data do not exist any more.
     DataLost { shard: u16 },
     /// Two volumes contain the same node identity.
@@ -60,11 +81,19 @@ pub enum CacheCause {
     ZoneHoldsMajority {
         zone: String,
         primaries: usize,
-        shards: u16,
+        shards: usize,
     },
 }
 
 impl CacheCause {
+    pub(super) fn of_crowded_zone(shards: &[ShardZones<'_>]) -> Option<Self> {
+        crowded_zone(shards).map(|(zone, primaries)| Self::ZoneHoldsMajority {
+            zone: zone.to_owned(),
+            primaries,
+            shards: shards.len(),
+        })
+    }
+
     /// Reason for the status. `formed` is whether the cluster has been complete before and may
     /// contain data.
     #[must_use]
@@ -83,12 +112,21 @@ impl CacheCause {
             | Self::AssigningSlots
             | Self::AttachingReplicas { .. }
             | Self::FailingOver { .. } => Reason::Forming,
-            Self::RemovingLostNodes | Self::Converging | Self::BalancingZones { .. } => {
-                Reason::Progressing
+            Self::RemovingLostNodes
+            | Self::Converging
+            | Self::BalancingZones { .. }
+            | Self::FailoverRequested { .. }
+            | Self::Restarting
+            | Self::AddingNodes
+            | Self::MovingSlots { .. }
+            | Self::RemovingNodes => Reason::Progressing,
+            Self::MoveFails { .. } | Self::TooFull { .. } | Self::NoPrimary { .. } => {
+                Reason::ResizeBlocked
             }
             Self::ShardDown { .. }
             | Self::NoMajority { .. }
             | Self::DataLost { .. }
+            | Self::OwnersMissing
             | Self::PromotionNeeded { .. } => Reason::ShardLost,
             Self::DuplicateIdentity { .. }
             | Self::DifferentClusters { .. }
@@ -108,8 +146,7 @@ impl CacheCause {
                 "Orlop restarts them one by one, and they read the password at their start"
             }
             Self::WritesFail(_) => {
-                "expand the pods' volume claims if their storage class allows it, or create a cache \
-                 with more `storage`"
+                "raise `storage` if the storage class allows expansion, or create a cache with more"
             }
             Self::PromotionNeeded { promotion, .. } => {
                 return Some(format!(
@@ -119,6 +156,16 @@ impl CacheCause {
                 ));
             }
             Self::DataLost { .. } => "delete the cache with its volumes and create it again",
+            Self::OwnersMissing => {
+                "set `shards` and `replicasPerShard` to their earlier values, so that the volumes with these slots are used again"
+            }
+            Self::MoveFails { .. } => {
+                "raise `memory`, or read the logs of the pod; the move is repeated"
+            }
+            Self::TooFull { .. } => "raise `memory` or `shards`, or set an `evictionPolicy`",
+            Self::NoPrimary { .. } => {
+                "delete the pods of this shard and their volume claims, which contain no slots"
+            }
             Self::SplitSlots { .. } => "assign the slots to one primary of the shard",
             Self::ZoneUnknown { .. } => {
                 "label the nodes with `topology.kubernetes.io/zone`, or set `zoneMajority: Allow`"
@@ -164,7 +211,28 @@ impl fmt::Display for CacheCause {
                 promotion.pod
             ),
             Self::BalancingZones { shard } => {
-                write!(f, "the primary of shard {shard} moves back to its zone")
+                write!(f, "the primary of shard {shard} moves to another zone")
+            }
+            Self::FailoverRequested { shard } => {
+                write!(f, "the primary of shard {shard} hands over to a replica")
+            }
+            Self::Restarting => f.write_str("nodes restart one by one"),
+            Self::AddingNodes => f.write_str("nodes are being added"),
+            Self::MovingSlots { shards } => {
+                write!(f, "the slots are being distributed over {shards} shards")
+            }
+            Self::RemovingNodes => f.write_str("nodes are being removed"),
+            Self::MoveFails { pod, message } => write!(f, "{pod} fails to move a slot: {message}"),
+            Self::TooFull { shards, percent } => write!(
+                f,
+                "the keys would fill about {percent} % of the memory of {shards} shards"
+            ),
+            Self::NoPrimary { shard } => write!(
+                f,
+                "the new shard {shard} has old volumes, and all of them belong to replicas"
+            ),
+            Self::OwnersMissing => {
+                f.write_str("slots belong to nodes that are not part of the cache")
             }
             Self::ShardDown { shard, pods } => {
                 write!(f, "no node of shard {shard} answers: {}", pods.join(", "))

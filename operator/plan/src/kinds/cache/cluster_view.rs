@@ -5,18 +5,23 @@ use std::net::IpAddr;
 use super::{
     action::NodeRef,
     cause::CacheCause,
-    reading::{CacheReading, Flag, Member, NodeId, NodeView, State},
-    shape::Shape,
-    slots::SlotRange,
+    placement::ShardZones,
+    reading::{CacheReading, Flag, Member, NodeId, NodeView, Replication, State},
+    shape::{Shape, Size},
+    slots::{SLOTS, Slots},
 };
 
 /// The nodes of a cache and their views of the cluster.
 pub(super) struct ClusterView<'a> {
     pub(super) shape: &'a Shape,
+    /// The nodes that belong to the cluster. During a resizing these are more than the wanted ones.
+    pub(super) size: Size,
     /// Nodes that answer, in the order of shards and indices.
     pub(super) live: Vec<LiveNode<'a>>,
     /// Nodes that do not answer.
     pub(super) missing: Vec<MissingNode<'a>>,
+    /// By shard.
+    owners: Vec<SlotOwner<'a>>,
 }
 
 pub(super) struct MissingNode<'a> {
@@ -37,25 +42,29 @@ pub(super) struct LiveNode<'a> {
     pub(super) view: &'a NodeView,
 }
 
-/// Owner of the slots of one shard, by all views.
+/// The node of one shard that owns slots, by all views.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SlotOwner<'a> {
-    /// All nodes agree that the slots have no owner.
+    /// No node knows one.
     Unassigned,
-    /// All nodes agree on one owner of all slots.
+    /// All nodes agree on one.
     One(&'a NodeId),
     /// Some nodes know one owner, the others none.
     Spreading(&'a NodeId),
     /// The nodes know different owners.
     Disputed,
-    /// A node knows several owners of the slots.
+    /// A node knows several owners.
     Split,
 }
 
 impl<'a> ClusterView<'a> {
-    pub(super) fn of(shape: &'a Shape, reading: &'a CacheReading) -> Result<Self, CacheCause> {
+    pub(super) fn of(
+        shape: &'a Shape,
+        size: Size,
+        reading: &'a CacheReading,
+    ) -> Result<Self, CacheCause> {
         let (mut live, mut missing): (Vec<LiveNode<'a>>, Vec<_>) = (Vec::new(), Vec::new());
-        for (shard, index) in shape.positions() {
+        for (shard, index) in size.positions() {
             let name = shape.pod(shard, index);
             let node = reading.nodes.get(&name);
             match node.map(|node| (&node.state, node.address)) {
@@ -85,10 +94,13 @@ impl<'a> ClusterView<'a> {
                 });
             }
         }
+        let owners = (0..size.shards).map(|shard| owner(&live, shard)).collect();
         Ok(Self {
             shape,
+            size,
             live,
             missing,
+            owners,
         })
     }
 
@@ -107,24 +119,8 @@ impl<'a> ClusterView<'a> {
     }
 
     pub(super) fn owner(&self, shard: u16) -> SlotOwner<'a> {
-        let range = self.shape.range(shard);
-        let mut found: Option<&NodeId> = None;
-        let mut unknown_to_some = false;
-        for node in &self.live {
-            match owner_in(node.view, range) {
-                Ok(None) => unknown_to_some = true,
-                Ok(Some(owner)) => match found {
-                    Some(other) if other != owner => return SlotOwner::Disputed,
-                    _ => found = Some(owner),
-                },
-                Err(SeveralOwners) => return SlotOwner::Split,
-            }
-        }
-        match found {
-            Some(owner) if unknown_to_some => SlotOwner::Spreading(owner),
-            Some(owner) => SlotOwner::One(owner),
-            None => SlotOwner::Unassigned,
-        }
+        let owner = self.owners.get(usize::from(shard));
+        owner.copied().unwrap_or(SlotOwner::Unassigned)
     }
 
     /// The primary of a shard, if it answers and all nodes agree on it.
@@ -133,6 +129,104 @@ impl<'a> ClusterView<'a> {
             SlotOwner::One(id) => self.by_id(id),
             _ => None,
         }
+    }
+
+    /// The primary of a shard, also if the shard has no slots. Such a shard may have several
+    /// primaries until they are attached to this one.
+    pub(super) fn leader(&self, shard: u16) -> Option<&LiveNode<'a>> {
+        if self.owner(shard) != SlotOwner::Unassigned {
+            return self.primary(shard);
+        }
+        let is_followed = |node: &LiveNode<'_>| {
+            self.nodes_of(shard)
+                .any(|other| other.follows(&node.view.id))
+        };
+        let primaries = self.primaries().filter(|node| node.shard == shard);
+        primaries.min_by_key(|node| (node.view.moves.open.is_empty(), !is_followed(node)))
+    }
+
+    /// The nodes that are no replicas, with or without slots.
+    pub(super) fn primaries(&self) -> impl Iterator<Item = &LiveNode<'a>> {
+        let nodes = self.live.iter();
+        nodes.filter(|node| node.view.replication == Replication::Primary)
+    }
+
+    /// The slots that have an owner in any view.
+    pub(super) fn known_slots(&self) -> Slots {
+        let members = self.live.iter().flat_map(|node| node.view.members.values());
+        members.flat_map(|member| member.slots.ranges()).collect()
+    }
+
+    /// Number of primaries with slots, including those that do not answer. They vote in elections.
+    pub(super) fn voters(&self) -> usize {
+        let counts = self.live.iter().map(|node| node.owners().count());
+        counts.max().unwrap_or(0)
+    }
+
+    /// Whether slots have no owner, or one whose shard is unknown: it does not answer, and no node
+    /// replicates it.
+    pub(super) fn has_lost_slots(&self) -> bool {
+        let mut owners = self.live.iter().flat_map(LiveNode::owners);
+        self.known_slots().len() < u32::from(SLOTS)
+            || owners.any(|(id, _)| shard_of(&self.live, id).is_none())
+    }
+
+    /// Whether all nodes that answer know the same owner of each slot, and all owners answer.
+    pub(super) fn agrees(&self) -> bool {
+        let Some(first) = self.live.first() else {
+            return false;
+        };
+        let owned: u32 = first.owners().map(|(_, slots)| slots.len()).sum();
+        owned == u32::from(SLOTS)
+            && first.owners().all(|(id, _)| self.by_id(id).is_some())
+            && self.has_one_view()
+    }
+
+    /// Whether all nodes that answer know the same owners.
+    pub(super) fn has_one_view(&self) -> bool {
+        let is_same = |pair: &[LiveNode<'_>]| pair[0].owners().eq(pair[1].owners());
+        self.live.windows(2).all(is_same)
+    }
+
+    /// Whether no node that answers claims the lost slots, so that waiting cannot bring them back.
+    pub(super) fn has_lasting_loss(&self) -> bool {
+        let claimed: Vec<_> = self.live.iter().map(LiveNode::slots).collect();
+        let claimed: Slots = claimed.iter().flat_map(Slots::ranges).collect();
+        claimed.len() < u32::from(SLOTS)
+    }
+
+    /// Whether the nodes agree, and no slot is being moved.
+    pub(super) fn is_settled(&self) -> bool {
+        let is_idle =
+            |node: &LiveNode<'_>| !node.view.moves.is_running && node.view.moves.open.is_empty();
+        self.agrees() && self.primaries().all(is_idle)
+    }
+
+    /// Zones of the wanted nodes of each wanted shard. `may_change`: whether another node of a shard
+    /// may become its primary.
+    pub(super) fn zones<'v>(
+        &'v self,
+        primary: impl Fn(u16) -> Option<&'v LiveNode<'a>>,
+        may_change: impl Fn(u16) -> bool,
+    ) -> Result<Vec<ShardZones<'a>>, CacheCause> {
+        let wanted = self.shape.size;
+        let zone = |node: &LiveNode<'a>| {
+            let pod = node.name.clone();
+            node.zone.ok_or(CacheCause::ZoneUnknown { pod })
+        };
+        let of_shard = |shard| {
+            let primary = primary(shard).ok_or(CacheCause::Converging)?;
+            let replicas = self.nodes_of(shard).filter(|node| {
+                node.index != primary.index
+                    && wanted.contains(shard, node.index)
+                    && may_change(shard)
+            });
+            Ok(ShardZones {
+                primary: zone(primary)?,
+                replicas: replicas.map(zone).collect::<Result<_, _>>()?,
+            })
+        };
+        (0..wanted.shards).map(of_shard).collect()
     }
 
     /// The entries of a node in the views of all others.
@@ -169,21 +263,40 @@ impl<'a> ClusterView<'a> {
     }
 }
 
-struct SeveralOwners;
-
-fn owner_in(view: &NodeView, range: SlotRange) -> Result<Option<&NodeId>, SeveralOwners> {
-    let mut owners = view
-        .members
-        .iter()
-        .filter(|(_, member)| member.slots.intersects(range));
-    match (owners.next(), owners.next()) {
-        (None, _) => Ok(None),
-        (Some((id, member)), None) if member.slots.contains(range) => Ok(Some(id)),
-        _ => Err(SeveralOwners),
+fn owner<'a>(live: &[LiveNode<'a>], shard: u16) -> SlotOwner<'a> {
+    let mut found: Option<&NodeId> = None;
+    let mut unknown_to_some = false;
+    let nodes: Vec<_> = live.iter().filter(|node| node.shard == shard).collect();
+    let belongs = |id: &NodeId| {
+        nodes
+            .iter()
+            .any(|node| node.view.id == *id || node.follows(id))
+            && shard_of(live, id) == Some(shard)
+    };
+    for node in live {
+        let mut owners = node.owners().map(|(id, _)| id).filter(|id| belongs(id));
+        match (owners.next(), owners.next()) {
+            (None, _) => unknown_to_some = true,
+            (Some(owner), None) if found.is_none_or(|other| other == owner) => found = Some(owner),
+            (Some(_), None) => return SlotOwner::Disputed,
+            (Some(_), Some(_)) => return SlotOwner::Split,
+        }
+    }
+    match found {
+        Some(owner) if unknown_to_some => SlotOwner::Spreading(owner),
+        Some(owner) => SlotOwner::One(owner),
+        None => SlotOwner::Unassigned,
     }
 }
 
-impl LiveNode<'_> {
+/// The shard of a node. If the node does not answer, its replicas show it.
+fn shard_of(live: &[LiveNode<'_>], id: &NodeId) -> Option<u16> {
+    let itself = live.iter().find(|node| node.view.id == *id);
+    let node = itself.or_else(|| live.iter().find(|node| node.follows(id)));
+    node.map(|node| node.shard)
+}
+
+impl<'a> LiveNode<'a> {
     pub(super) fn reference(&self) -> NodeRef {
         NodeRef {
             name: self.name.clone(),
@@ -204,6 +317,41 @@ impl LiveNode<'_> {
         self.view
             .myself()
             .is_some_and(|member| !member.slots.is_empty())
+    }
+
+    /// Its slots by its own view.
+    pub(super) fn slots(&self) -> Slots {
+        let myself = self.view.myself();
+        myself
+            .map(|member| member.slots.clone())
+            .unwrap_or_default()
+    }
+
+    /// The members with slots in its view.
+    fn owners(&self) -> impl Iterator<Item = (&'a NodeId, &'a Slots)> + use<'a> {
+        let members = self.view.members.iter();
+        let members = members.filter(|(_, member)| !member.slots.is_empty());
+        members.map(|(id, member)| (id, &member.slots))
+    }
+
+    pub(super) fn follows(&self, primary: &NodeId) -> bool {
+        let myself = self.view.myself();
+        myself.is_some_and(|member| member.primary.as_ref() == Some(primary))
+    }
+
+    /// Whether it is connected to its primary and has copied all data.
+    pub(super) fn is_synced_replica(&self) -> bool {
+        matches!(
+            self.view.replication,
+            Replication::Replica { link_up: true, .. }
+        )
+    }
+
+    pub(super) fn unexpected_keys(&self) -> CacheCause {
+        CacheCause::UnexpectedKeys {
+            pod: self.name.clone(),
+            keys: self.view.stray_keys,
+        }
     }
 
     /// Whether it knows the current address of the other node.

@@ -35,6 +35,23 @@ const REPLICA_USER: &str = "orlop-replica";
 /// seconds, and a node that forks a process for saving is not suspected.
 const NODE_TIMEOUT_MS: u32 = 5_000;
 
+/// Permissions of the operator's user for moves of slots. `MIGRATE` sends `SELECT` and
+/// `RESTORE-ASKING` to the target.
+///
+/// Valkey 8 does not start if a rule names a command of Valkey 9, such as `CLUSTER MIGRATESLOTS`. So
+/// both users get all of `CLUSTER`, without the subcommands of Valkey 8 that they must not use.
+const OPERATOR_MOVES: &str = "~* -@all +migrate +select +restore-asking +function|dump \
+    +function|restore +cluster -cluster|reset -cluster|flushslots -cluster|delslots \
+    -cluster|delslotsrange -cluster|bumpepoch";
+
+/// In an atomic move the source connects to the target with the replicas' user, and sends `CLUSTER
+/// SYNCSLOTS` and all writes. With the permissions of a replica alone, only empty slots can be moved:
+/// <https://valkey.io/blog/atomic-slot-migration-acl-requirements/>.
+const REPLICA_MOVES: &str = "~* -@all +@write -flushall -flushdb +select +multi +exec +cluster \
+    -cluster|reset -cluster|flushslots -cluster|delslots -cluster|delslotsrange -cluster|bumpepoch \
+    -cluster|addslots -cluster|addslotsrange -cluster|setslot -cluster|failover -cluster|forget \
+    -cluster|meet -cluster|replicate -cluster|set-config-epoch";
+
 /// Passwords of all users.
 pub(super) struct Passwords<'a> {
     pub(super) admin: &'a str,
@@ -100,9 +117,9 @@ maxmemory-policy {policy}
     )
 }
 
-/// Users with the least permissions. The operator has no access to keys, clients cannot change the
-/// cluster, and nobody can run dangerous commands.
-pub(super) fn users(passwords: &Passwords<'_>) -> String {
+/// Users with the least permissions. The operator can move keys but has no command that reads them,
+/// clients cannot change the cluster, and nobody can empty it.
+pub(super) fn users(passwords: &Passwords<'_>, rendering: Rendering) -> String {
     let operator = [
         "ping",
         "info",
@@ -117,6 +134,11 @@ pub(super) fn users(passwords: &Passwords<'_>) -> String {
         "cluster|forget",
         "cluster|failover",
     ];
+    let replica = ["ping", "psync", "replconf"];
+    let (of_operator, of_replica) = match rendering {
+        Rendering::V1 => ("-@all", "-@all"),
+        Rendering::V2 => (OPERATOR_MOVES, REPLICA_MOVES),
+    };
     // Commands of cluster clients. Some of them belong to the category `@dangerous`.
     let applications = [
         "info",
@@ -140,13 +162,8 @@ pub(super) fn users(passwords: &Passwords<'_>) -> String {
         // Writing to a String cannot fail.
         writeln!(text, "user {name} on #{hash} {permissions}{commands}").unwrap_or_default();
     };
-    user(ADMIN_USER, passwords.admin, "-@all", &operator);
-    user(
-        REPLICA_USER,
-        passwords.replica,
-        "-@all",
-        &["ping", "psync", "replconf"],
-    );
+    user(ADMIN_USER, passwords.admin, of_operator, &operator);
+    user(REPLICA_USER, passwords.replica, of_replica, &replica);
     user(
         APP_USER,
         passwords.app,

@@ -3,25 +3,24 @@
 
 use super::{
     cause::CacheCause,
-    cluster_view::{ClusterView, LiveNode, SlotOwner},
-    shape::{Formation, ZoneRule, crowded_zone},
+    cluster_view::{ClusterView, SlotOwner},
+    placement::{crowded_zone, even_out},
+    shape::{Formation, ZoneRule},
+    slots::SLOTS,
 };
 
 /// Returns the formation to record. A cluster with all slots is formed already. A cluster without
 /// slots is formed from empty nodes. A cluster with some slots continues an interrupted formation.
 pub(super) fn decide(cluster: &ClusterView<'_>) -> Result<Formation, CacheCause> {
-    let shards = cluster.shape.shards;
+    let (shards, replicas_per_shard) = (cluster.size.shards, cluster.size.replicas_per_shard);
     let owners: Vec<_> = (0..shards).map(|shard| cluster.owner(shard)).collect();
-    let owned = owners
-        .iter()
-        .filter(|owner| **owner != SlotOwner::Unassigned)
-        .count();
-    if owned == usize::from(shards) {
+    if cluster.known_slots().len() == u32::from(SLOTS) {
         let primaries = (0..shards).zip(&owners);
         return Ok(Formation {
             primaries: primaries
                 .map(|(shard, owner)| index_of(cluster, shard, *owner))
                 .collect(),
+            replicas_per_shard,
             formed: true,
         });
     }
@@ -29,10 +28,7 @@ pub(super) fn decide(cluster: &ClusterView<'_>) -> Result<Formation, CacheCause>
         return Err(cause);
     }
     if let Some(node) = cluster.live.iter().find(|node| node.view.stray_keys > 0) {
-        return Err(CacheCause::UnexpectedKeys {
-            pod: node.name.clone(),
-            keys: node.view.stray_keys,
-        });
+        return Err(node.unexpected_keys());
     }
     let mut primaries = Vec::with_capacity(owners.len());
     for (shard, owner) in (0..shards).zip(owners) {
@@ -46,6 +42,7 @@ pub(super) fn decide(cluster: &ClusterView<'_>) -> Result<Formation, CacheCause>
     spread(cluster, &mut primaries)?;
     Ok(Formation {
         primaries: primaries.into_iter().map(Choice::index).collect(),
+        replicas_per_shard,
         formed: false,
     })
 }
@@ -77,70 +74,34 @@ impl Choice {
     }
 }
 
-/// Moves primaries out of a zone with too many of them, each to the emptiest zone that has a node
-/// of its shard.
+/// Chooses other primaries if a zone has too many of them.
 fn spread(cluster: &ClusterView<'_>, choices: &mut [Choice]) -> Result<(), CacheCause> {
-    for shard in 0..cluster.shape.shards {
+    for shard in 0..cluster.size.shards {
         check_zones(cluster, shard)?;
     }
     if cluster.shape.zones == ZoneRule::AnyMajority {
         return Ok(());
     }
-    if let Some(node) = cluster.live.iter().find(|node| node.zone.is_none()) {
-        return Err(CacheCause::ZoneUnknown {
-            pod: node.name.clone(),
-        });
-    }
-    // Each move takes one primary out of the fullest zone, so one move for each shard is enough.
-    for _ in 0..choices.len() {
-        let zones = zones(cluster, choices);
-        let Some((crowded, _)) = crowded_zone(zones.iter().copied(), cluster.shape.shards) else {
-            return Ok(());
-        };
-        let Some((shard, node)) = relocation(cluster, choices, &zones, crowded) else {
-            break;
-        };
-        choices[shard] = Choice::Free(node.index);
-    }
-    let zones = zones(cluster, choices);
-    match crowded_zone(zones, cluster.shape.shards) {
-        None => Ok(()),
-        Some((zone, primaries)) => Err(CacheCause::ZoneHoldsMajority {
-            zone: zone.to_owned(),
-            primaries,
-            shards: cluster.shape.shards,
-        }),
-    }
-}
-
-/// Returns a shard whose primary is in the crowded zone, and its node in the emptiest other zone.
-fn relocation<'t, 'a>(
-    cluster: &'t ClusterView<'a>,
-    choices: &[Choice],
-    zones: &[&str],
-    crowded: &str,
-) -> Option<(usize, &'t LiveNode<'a>)> {
-    let load = |zone: &str| zones.iter().filter(|other| **other == zone).count();
-    let free = (0_u16..)
-        .zip(choices)
-        .filter(|(_, choice)| matches!(choice, Choice::Free(_)));
-    free.filter(|(shard, _)| zones[usize::from(*shard)] == crowded)
-        .flat_map(|(shard, _)| {
+    let choice = |shard: u16| choices[usize::from(shard)];
+    let mut zones = cluster.zones(
+        |shard| {
             cluster
                 .nodes_of(shard)
-                .map(move |node| (usize::from(shard), node))
-        })
-        .filter(|(_, node)| node.zone.is_some_and(|zone| load(zone) + 1 < load(crowded)))
-        .min_by_key(|(_, node)| node.zone.map(load))
-}
-
-fn zones<'a>(cluster: &ClusterView<'a>, choices: &[Choice]) -> Vec<&'a str> {
-    let chosen = (0_u16..).zip(choices).filter_map(|(shard, choice)| {
-        cluster
-            .nodes_of(shard)
-            .find(|node| node.index == choice.index())
-    });
-    chosen.filter_map(|node| node.zone).collect()
+                .find(|node| node.index == choice(shard).index())
+        },
+        |shard| matches!(choice(shard), Choice::Free(_)),
+    )?;
+    if crowded_zone(&zones).is_none() {
+        return Ok(());
+    }
+    even_out(&mut zones);
+    for ((shard, choice), zones) in (0..).zip(choices).zip(&zones) {
+        let mut nodes = cluster.nodes_of(shard);
+        if let Some(node) = nodes.find(|node| node.zone == Some(zones.primary)) {
+            *choice = Choice::Free(node.index);
+        }
+    }
+    CacheCause::of_crowded_zone(&zones).map_or(Ok(()), Err)
 }
 
 fn check_zones(cluster: &ClusterView<'_>, shard: u16) -> Result<(), CacheCause> {

@@ -9,10 +9,13 @@ use super::{
     action::{Action, Command},
     cause::CacheCause,
     cluster_view::{ClusterView, LiveNode, SlotOwner},
+    failover,
     formation::decide,
-    reading::{CacheReading, Flag, Member, NodeId, Replication},
-    shape::{Formation, Shape},
-    verification::{balance_zones, verify},
+    reading::{CacheReading, Flag, Member, NodeId, Replication, State},
+    resizing,
+    shape::{Formation, Shape, Size},
+    slots::SlotRange,
+    verification::verify,
 };
 
 /// Result of one step.
@@ -21,43 +24,65 @@ pub struct Step {
     /// The formation to record. If it differs from the recorded one, there are no actions.
     pub formation: Option<Formation>,
     pub actions: Vec<Action>,
+    /// The outdated pod that may be replaced now.
+    pub restart: Option<String>,
+    /// Whether the nodes beyond the recorded formation may be deleted now.
+    pub may_remove: bool,
     /// Why the cache is not complete. `None` if it is.
     pub cause: Option<CacheCause>,
 }
 
 pub fn step(shape: &Shape, reading: &CacheReading, recorded: Option<&Formation>) -> Step {
-    let incomplete = |formation: Option<Formation>, pending: Pending| Step {
-        formation,
-        actions: pending.actions,
-        cause: Some(pending.cause),
-    };
-    let cluster = match ClusterView::of(shape, reading) {
-        Ok(cluster) => cluster,
-        Err(cause) => return incomplete(recorded.cloned(), cause.into()),
-    };
     let Some(formation) = recorded else {
-        return match begin(&cluster) {
-            Ok(formation) => incomplete(Some(formation), CacheCause::Connecting.into()),
-            Err(pending) => incomplete(None, pending),
+        return match begin(shape, reading) {
+            Ok(formation) => Step::pending(Some(formation), CacheCause::Connecting.into()),
+            Err(pending) => Step::pending(None, pending),
         };
     };
-    match advance(&cluster, formation) {
+    let size = formation.size();
+    let needed = size.union(resizing::needed_size(shape, reading));
+    if formation.formed && needed != size {
+        return Step::pending(
+            Some(formation.resized(needed)),
+            CacheCause::AddingNodes.into(),
+        );
+    }
+    let cluster = match ClusterView::of(shape, size, reading) {
+        Ok(cluster) => cluster,
+        Err(cause) => return Step::pending(Some(formation.clone()), cause.into()),
+    };
+    let mut step = match advance(&cluster, formation) {
         Ok(()) => Step {
             formation: Some(Formation {
                 formed: true,
                 ..formation.clone()
             }),
             actions: Vec::new(),
-            cause: cluster.write_errors(),
+            restart: None,
+            may_remove: false,
+            // The formation ends with its recorded size.
+            cause: (size != shape.size).then_some(CacheCause::Converging),
         },
-        Err(pending) => Step {
-            formation: Some(formation.clone()),
-            cause: [Some(pending.cause), cluster.write_errors()]
-                .into_iter()
-                .flatten()
-                .min_by_key(|cause| cause.reason(formation.formed)),
+        Err(pending) => {
+            let size = pending.size.unwrap_or(size);
+            Step::pending(Some(formation.resized(size)), pending)
+        }
+    };
+    let causes = step.cause.into_iter().chain(cluster.write_errors());
+    step.cause = causes.min_by_key(|cause| cause.reason(formation.formed));
+    step.may_remove = cluster.is_settled();
+    step
+}
+
+impl Step {
+    fn pending(formation: Option<Formation>, pending: Pending) -> Self {
+        Self {
+            formation,
             actions: pending.actions,
-        },
+            restart: pending.restart,
+            may_remove: false,
+            cause: Some(*pending.cause),
+        }
     }
 }
 
@@ -77,14 +102,35 @@ const ACTIONS_MAX: usize = 32;
 /// What is left to do before the cache is complete. Without actions, the cache waits.
 pub(super) struct Pending {
     actions: Vec<Action>,
-    cause: CacheCause,
+    restart: Option<String>,
+    /// Another size to record.
+    size: Option<Size>,
+    cause: Box<CacheCause>,
+}
+
+impl Pending {
+    pub(super) fn restart(pod: String, cause: CacheCause) -> Self {
+        Self {
+            restart: Some(pod),
+            ..cause.into()
+        }
+    }
+
+    pub(super) fn resize(size: Size, cause: CacheCause) -> Self {
+        Self {
+            size: Some(size),
+            ..cause.into()
+        }
+    }
 }
 
 impl From<CacheCause> for Pending {
     fn from(cause: CacheCause) -> Self {
         Self {
             actions: Vec::new(),
-            cause,
+            restart: None,
+            size: None,
+            cause: Box::new(cause),
         }
     }
 }
@@ -95,7 +141,10 @@ pub(super) fn act(mut actions: Vec<Action>, cause: CacheCause) -> Result<(), Pen
         return Ok(());
     }
     actions.truncate(ACTIONS_MAX);
-    Err(Pending { actions, cause })
+    Err(Pending {
+        actions,
+        ..cause.into()
+    })
 }
 
 pub(super) fn command(node: &LiveNode<'_>, command: Command) -> Action {
@@ -107,10 +156,18 @@ pub(super) fn command(node: &LiveNode<'_>, command: Command) -> Action {
 
 /// Returns the formation to record. Nodes that were in one cluster are connected first, because
 /// only together they know its state.
-fn begin(cluster: &ClusterView<'_>) -> Result<Formation, Pending> {
-    require_one_cluster(cluster)?;
-    connect(cluster, LiveNode::shares_cluster)?;
-    Ok(decide(cluster)?)
+fn begin(shape: &Shape, reading: &CacheReading) -> Result<Formation, Pending> {
+    let knows_slots = reading.nodes.values().any(|node| match &node.state {
+        State::Up(view) => view.members.values().any(|member| !member.slots.is_empty()),
+        _ => false,
+    });
+    // Without a record, any existing node may have data, also one that is no longer wanted.
+    let existing = reading.nodes.keys().filter(|_| knows_slots);
+    let size = shape.size_with(existing.map(String::as_str));
+    let cluster = ClusterView::of(shape, size, reading)?;
+    require_one_cluster(&cluster)?;
+    connect(&cluster, LiveNode::shares_cluster)?;
+    Ok(decide(&cluster)?)
 }
 
 /// Runs the stages in the safe order. A stage succeeds only if it has nothing left to do.
@@ -118,15 +175,42 @@ fn advance(cluster: &ClusterView<'_>, formation: &Formation) -> Result<(), Pendi
     require_one_cluster(cluster)?;
     // Nodes that refuse the password are restarted first. Without them the state is incomplete.
     if let Some(cause @ CacheCause::PasswordRefused(_)) = cluster.absence() {
-        return Err(cause.into());
+        let restarts = &cluster.shape.restarts;
+        return Err(
+            match restarts.outdated.first().filter(|_| !restarts.is_running) {
+                Some(pod) => Pending::restart(pod.clone(), cause),
+                None => cause.into(),
+            },
+        );
     }
     set_first_epochs(cluster, formation)?;
     connect(cluster, |_, _| true)?;
     assign_slots(cluster, formation)?;
+    if formation.formed {
+        resizing::retire_nodes(cluster)?;
+        resizing::restore_leaders(cluster)?;
+    }
     attach_replicas(cluster)?;
     remove_lost_nodes(cluster)?;
     verify(cluster)?;
-    balance_zones(cluster, formation)
+    if let Some(cause) = cluster.write_errors().filter(|_| formation.formed) {
+        return Err(cause.into());
+    }
+    if formation.formed {
+        maintain(cluster)?;
+    }
+    Ok(())
+}
+
+/// Planned changes of a complete cache. Restarts come before moves, because they may bring more
+/// memory, or the permissions for moves.
+fn maintain(cluster: &ClusterView<'_>) -> Result<(), Pending> {
+    resizing::finish_moves(cluster)?;
+    failover::restart_nodes(cluster)?;
+    resizing::move_slots(cluster)?;
+    failover::leave_unwanted_nodes(cluster)?;
+    failover::balance_zones(cluster)?;
+    failover::follow_request(cluster)
 }
 
 /// Refuses to connect nodes of two clusters that both contain data, because one would lose it.
@@ -223,8 +307,12 @@ fn assign_slots(cluster: &ClusterView<'_>, formation: &Formation) -> Result<(), 
     }
     let mut actions = Vec::new();
     let mut cause = None;
-    for shard in 0..cluster.shape.shards {
+    let known = cluster.known_slots();
+    for shard in 0..cluster.size.shards {
+        let slots = SlotRange::of_shard(shard, cluster.size.shards);
         match cluster.owner(shard) {
+            // Their owner has lost its volume.
+            SlotOwner::Unassigned if known.intersects(slots) => {}
             SlotOwner::One(_) => {}
             SlotOwner::Spreading(_) | SlotOwner::Disputed => cause = Some(CacheCause::Converging),
             SlotOwner::Split => return Err(CacheCause::SplitSlots { shard }.into()),
@@ -236,12 +324,11 @@ fn assign_slots(cluster: &ClusterView<'_>, formation: &Formation) -> Result<(), 
                     return Err(CacheCause::Converging.into());
                 };
                 if node.view.stray_keys > 0 {
-                    return Err(unexpected_keys(node).into());
+                    return Err(node.unexpected_keys().into());
                 }
                 if node.has_slots() || node.view.replication != Replication::Primary {
                     return Err(CacheCause::Converging.into());
                 }
-                let slots = cluster.shape.range(shard);
                 actions.push(command(node, Command::AddSlots(slots)));
             }
         }
@@ -254,8 +341,13 @@ fn assign_slots(cluster: &ClusterView<'_>, formation: &Formation) -> Result<(), 
 fn attach_replicas(cluster: &ClusterView<'_>) -> Result<(), Pending> {
     let mut actions = Vec::new();
     let mut attached = 0;
-    for shard in 0..cluster.shape.shards {
-        let Some(primary) = cluster.primary(shard) else {
+    // A shard that has lost its data looks like a new one.
+    let may_be_new = cluster.is_complete() && !cluster.has_lost_slots();
+    for shard in 0..cluster.size.shards {
+        let leader = cluster
+            .leader(shard)
+            .filter(|it| may_be_new || it.has_slots());
+        let Some(primary) = leader else {
             continue;
         };
         for node in cluster.nodes_of(shard) {
@@ -266,7 +358,7 @@ fn attach_replicas(cluster: &ClusterView<'_>) -> Result<(), Pending> {
                 return Err(cause.into());
             }
             if node.view.stray_keys > 0 {
-                return Err(unexpected_keys(node).into());
+                return Err(node.unexpected_keys().into());
             }
             attached = shard;
             let id = primary.view.id.clone();
@@ -305,10 +397,7 @@ fn remove_lost_nodes(cluster: &ClusterView<'_>) -> Result<(), Pending> {
             && cluster.views_of(id).all(|member| {
                 member.slots.is_empty() && is_unreachable(member) && !member.is(Flag::Handshake)
             })
-            && cluster.live.iter().all(|node| {
-                let myself = node.view.myself();
-                myself.is_some_and(|member| member.primary.as_ref() != Some(id))
-            })
+            && !cluster.live.iter().any(|node| node.follows(id))
     };
     let actions = cluster
         .live
@@ -326,7 +415,7 @@ fn is_unreachable(member: &Member) -> bool {
 }
 
 /// Whether the formation chose this node as the first primary of its shard.
-pub(super) fn is_first_primary(node: &LiveNode<'_>, formation: &Formation) -> bool {
+fn is_first_primary(node: &LiveNode<'_>, formation: &Formation) -> bool {
     formation.primaries.get(usize::from(node.shard)) == Some(&node.index)
 }
 
@@ -337,11 +426,4 @@ fn same_zone(node: &LiveNode<'_>, primary: &LiveNode<'_>) -> Option<CacheCause> 
         other: node.name.clone(),
         zone: one.to_owned(),
     })
-}
-
-fn unexpected_keys(node: &LiveNode<'_>) -> CacheCause {
-    CacheCause::UnexpectedKeys {
-        pod: node.name.clone(),
-        keys: node.view.stray_keys,
-    }
 }

@@ -1,5 +1,5 @@
 //! CacheTier: a Valkey Cluster of `shards x (1 + replicasPerShard)` nodes. Each node is a
-//! StatefulSet with one pod.
+//! StatefulSet with one pod. A proxy presents the cluster as one server.
 
 pub mod action;
 mod build;
@@ -7,15 +7,22 @@ pub mod cause;
 mod cluster_view;
 mod config;
 mod eviction;
+mod failover;
 mod formation;
 pub mod machine;
+pub mod moves;
+pub mod placement;
+mod proxy;
 pub mod reading;
+mod resizing;
 pub mod shape;
 mod sizes;
 pub mod slots;
 mod status;
 mod validate;
 mod verification;
+mod volumes;
+mod workloads;
 
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
@@ -24,8 +31,9 @@ use orlop_crds::{CacheTier, CacheTierStatus, Reason};
 pub use action::Action;
 pub use cause::CacheCause;
 pub use machine::{Step, is_still_due, step};
+pub use proxy::proxy_selector;
 pub use reading::CacheReading;
-pub use shape::{Formation, Promotion, Shape, ZoneRule};
+pub use shape::{Formation, Promotion, Restarts, Shape, Size, ZoneRule};
 
 use self::{
     build::CacheCredentials,
@@ -35,14 +43,18 @@ use self::{
 };
 pub(crate) use self::{eviction::set_eviction_defaults, validate::NAME_CHARS_MAX};
 use crate::{
-    Invalid, Kind, Object, ObjectName, Observed, Password, Reconcile, Report, Settings, Sources,
-    ValkeyNode, ValkeySource, ValkeyTask, Write, Writes,
+    Invalid, Kind, ObjectName, Observed, Password, Reconcile, Report, Settings, Sources,
+    ValkeyNode, ValkeySource, ValkeyTask, Writes,
     engine::{present_reason, soon},
-    kube::diagnosis as pods,
+    kinds::tier,
 };
 
 /// Label that the API server copies from a node to its pods (KEP-4742).
 const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
+
+/// Annotation on a CacheTier that asks for one failover. Its value is `<pod>@<epoch>`: the pod of a
+/// replica, and the epoch of its primary.
+pub const FAILOVER_ANNOTATION: &str = "orlop.dev/failover";
 
 impl Reconcile for CacheTier {
     type Valid = ValidatedCache;
@@ -50,6 +62,7 @@ impl Reconcile for CacheTier {
     const FIELD_MANAGER: &'static str = "orlop-cachetier";
     const CHILDREN: &'static [Kind] = &[
         Kind::ConfigMap,
+        Kind::Deployment,
         Kind::PodDisruptionBudget,
         Kind::Secret,
         Kind::Service,
@@ -62,6 +75,10 @@ impl Reconcile for CacheTier {
 
     fn secrets(cache: &ValidatedCache) -> Vec<String> {
         build::secrets(&cache.tier.name)
+    }
+
+    fn configuration(cache: &ValidatedCache, observed: &Observed) -> Vec<ObjectName> {
+        volumes::claims(cache, observed)
     }
 
     fn sources(cache: &ValidatedCache, observed: &Observed) -> Sources {
@@ -77,36 +94,50 @@ impl Reconcile for CacheTier {
         observed: &Observed,
         now: Timestamp,
     ) -> Report<CacheTierStatus> {
-        let formation = status::formation(cache, recorded);
+        let formation = cache.formation.as_ref();
+        let credentials = CacheCredentials::of(cache, observed);
+        let nodes = workloads::to_create(&cache.shape, formation, recorded, observed);
+        let cache = &build::keep_rendering(cache, &credentials, &nodes, observed);
+        let objects = build::objects(cache, &credentials, &nodes, observed);
+        let writes = |may_remove| {
+            let keep = workloads::to_keep(cache, may_remove, observed);
+            Writes::new(objects.clone(), keep, recorded, observed)
+        };
+        let without_removals = writes(false);
+        let shape = Shape {
+            restarts: workloads::restarts(&without_removals, observed),
+            ..cache.shape.clone()
+        };
+
         let snapshot = observed.snapshots.valkey.as_ref();
         let reading = snapshot.and_then(|snapshot| snapshot.recent(now));
-        let step =
-            reading.map(|reading| (reading, step(&cache.shape, reading, formation.as_ref())));
-        let step = step.as_ref().map(|(reading, step)| (*reading, step));
-
-        let credentials = CacheCredentials::of(cache, observed);
-        let cache = &build::keep_rendering(cache, &credentials, observed);
-        let all_nodes = may_create_replicas(cache, formation.as_ref(), observed);
-        let objects = build::objects(cache, &credentials, all_nodes);
-        // A cache keeps its nodes, also while the replicas are not among the desired objects.
-        let nodes = observed.stateful_sets().filter_map(|set| {
-            let name = set.metadata.name.as_deref()?;
-            Some(ObjectName::new(Kind::StatefulSet, name))
-        });
-        let mut writes = Writes::new(objects, nodes, recorded, observed);
-        restart_one_by_one(&mut writes, observed, step.map(|(_, step)| step));
+        let step = reading.map(|reading| step(&shape, reading, formation));
+        let step = step.as_ref();
+        let has_more_nodes = observed.stateful_sets().count() > nodes.len();
+        let may_remove = has_more_nodes && step.is_some_and(|step| step.may_remove);
+        let mut writes = if may_remove {
+            writes(true)
+        } else {
+            without_removals
+        };
+        let restart = step.and_then(|step| step.restart.as_deref());
+        workloads::delay_restarts(&mut writes, restart, observed);
+        // A refused write stops the commands of its pass, and an expansion may be refused for ever.
+        if step.is_some_and(|step| step.actions.is_empty()) {
+            writes.list.extend(volumes::expansions(cache, observed));
+        }
 
         let view = View {
             cache,
             observed,
-            is_pending: !writes.list.is_empty(),
-            step,
+            is_pending: !writes.list.is_empty() || has_more_nodes,
+            step: reading.zip(step),
             now,
         };
         let readiness = view.readiness(recorded);
         let reason = present_reason(readiness.as_ref(), recorded);
         Report {
-            actions: actions(cache, observed, step.map(|(_, step)| step)),
+            actions: actions(cache, &shape, observed, step),
             wake_at: reason
                 .filter(|reason| *reason != Reason::Available)
                 .map(|_| soon(now)),
@@ -115,65 +146,19 @@ impl Reconcile for CacheTier {
     }
 }
 
-/// Replicas are created once the first node of each shard is scheduled: they must avoid its zone.
-fn may_create_replicas(
+fn actions(
     cache: &ValidatedCache,
-    formation: Option<&Formation>,
+    shape: &Shape,
     observed: &Observed,
-) -> bool {
-    let is_scheduled = |name: &str| {
-        let mut pods = observed.pods.iter();
-        pods.find(|pod| pod.metadata.name.as_deref() == Some(name))
-            .is_some_and(pods::is_scheduled)
-    };
-    formation.is_some_and(|formation| formation.formed)
-        || (0..cache.shape.shards).all(|shard| is_scheduled(&cache.shape.pod(shard, 0)))
-}
-
-/// Keeps at most one update of a StatefulSet with a ready pod, since the update restarts the pod.
-///
-/// The cache must be complete for it, except for nodes that refuse the operator's password: they
-/// read the new one when they restart. Updates of pods that are not ready are always kept.
-fn restart_one_by_one(writes: &mut Writes, observed: &Observed, step: Option<&Step>) {
-    let complete =
-        step.is_some_and(|step| matches!(step.cause, None | Some(CacheCause::PasswordRefused(_))));
-    let mut may_restart = complete
-        && observed.stateful_sets().all(|object| {
-            let status = object.status.as_ref();
-            status.and_then(|status| status.ready_replicas) == Some(1)
-                && status.and_then(|status| status.observed_generation)
-                    >= object.metadata.generation
-        });
-    writes.list.retain(|write| {
-        let Write::Update {
-            object: Object::StatefulSet(object),
-            ..
-        } = write
-        else {
-            return true;
-        };
-        let name = object.metadata.name.as_deref().unwrap_or_default();
-        let is_ready = observed
-            .pods
-            .iter()
-            .any(|pod| is_pod_of(pod, name) && pods::is_ready(pod));
-        !is_ready || std::mem::take(&mut may_restart)
-    });
-}
-
-fn is_pod_of(pod: &Pod, stateful_set: &str) -> bool {
-    let name = pod.metadata.name.as_deref().unwrap_or_default();
-    name.strip_suffix("-0") == Some(stateful_set)
-}
-
-fn actions(cache: &ValidatedCache, observed: &Observed, step: Option<&Step>) -> Vec<crate::Action> {
+    step: Option<&Step>,
+) -> Vec<crate::Action> {
     let (Some(step), Some(source)) = (step, source(cache, observed)) else {
         return Vec::new();
     };
     let task = |action: &Action| {
         crate::Action::Valkey(Box::new(ValkeyTask {
             source: source.clone(),
-            shape: cache.shape.clone(),
+            shape: shape.clone(),
             formation: step.formation.clone(),
             action: action.clone(),
         }))
@@ -185,12 +170,8 @@ fn actions(cache: &ValidatedCache, observed: &Observed, step: Option<&Step>) -> 
 fn source(cache: &ValidatedCache, observed: &Observed) -> Option<ValkeySource> {
     observed.get(Kind::Secret, &cache.tier.object_name("auth"))?;
     let credentials = CacheCredentials::of(cache, observed);
-    let nodes = cache.shape.positions().map(|(shard, index)| {
-        let name = cache.shape.pod(shard, index);
-        let pod = observed
-            .pods
-            .iter()
-            .find(|pod| pod.metadata.name.as_deref() == Some(&name));
+    let nodes = workloads::pods(cache, observed).into_iter().map(|name| {
+        let pod = workloads::pod(observed, &name);
         ValkeyNode {
             address: pod.and_then(address),
             zone: pod.and_then(|pod| pod.metadata.labels.as_ref()?.get(ZONE_LABEL).cloned()),
@@ -200,6 +181,7 @@ fn source(cache: &ValidatedCache, observed: &Observed) -> Option<ValkeySource> {
     Some(ValkeySource {
         nodes: nodes.collect(),
         port: PORT,
+        has_move_log: tier::Rendering::of_tier(observed) != Some(tier::Rendering::V1),
         user: ADMIN_USER.to_owned(),
         password: Password::new(credentials.admin_password().to_owned()),
     })

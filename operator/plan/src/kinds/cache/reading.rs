@@ -11,7 +11,10 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-use super::slots::{SlotRange, Slots};
+use super::{
+    moves::{MoveEntry, Moves, OpenSlot},
+    slots::{SlotRange, Slots},
+};
 
 /// State of all nodes, by pod name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -59,6 +62,10 @@ pub struct NodeView {
     /// Whether the node failed to write to its volume: `aof_last_write_status:err`.
     pub writes_fail: bool,
     pub replication: Replication,
+    pub moves: Moves,
+    /// Share of `maxmemory` that the data of a primary fills, in steps of 2 %. `None` for a node
+    /// that evicts keys.
+    pub fill_percent: Option<u32>,
 }
 
 /// Replication role of a node.
@@ -179,8 +186,8 @@ const QUOTED_CHARS_MAX: usize = 120;
 const REPLICA_VALID_SECS: i64 = 65;
 
 impl NodeView {
-    /// Parses the answers to `CLUSTER NODES`, `CLUSTER INFO`, `INFO server persistence replication`
-    /// and `DBSIZE`.
+    /// Parses the answers to `CLUSTER NODES`, `CLUSTER INFO`, `INFO server memory persistence
+    /// replication` and `DBSIZE`.
     pub fn parse(
         cluster_nodes: &str,
         cluster_info: &str,
@@ -217,7 +224,18 @@ impl NodeView {
         } else {
             0
         };
+        let own_line = cluster_nodes
+            .lines()
+            .find(|line| line.starts_with(id.as_str()));
+        let words = own_line.unwrap_or_default().split(' ');
         Ok(Self {
+            moves: Moves {
+                open: words
+                    .filter_map(|word| OpenSlot::parse(word, &id))
+                    .collect(),
+                ..Moves::default()
+            },
+            fill_percent: fill_percent(info).filter(|_| replication == Replication::Primary),
             id,
             version: version.to_owned(),
             members,
@@ -228,6 +246,19 @@ impl NodeView {
         })
     }
 
+    /// Adds the answer to `CLUSTER GETSLOTMIGRATIONS`. `info` contains the node's time.
+    pub fn add_move_log(&mut self, log: &[MoveEntry], info: &str) {
+        let micros: i64 = number(info, "server_time_usec").unwrap_or(i64::MAX);
+        self.moves.add_log(log, micros / 1_000_000);
+    }
+
+    /// Whether the server has `CLUSTER MIGRATESLOTS` and `CLUSTER REPLICATE NO ONE`.
+    #[must_use]
+    pub fn moves_atomically(&self) -> bool {
+        let major = self.version.split('.').next();
+        major.and_then(|major| major.parse::<u32>().ok()) >= Some(9)
+    }
+
     /// The entry of the node itself.
     #[must_use]
     pub fn myself(&self) -> Option<&Member> {
@@ -235,11 +266,19 @@ impl NodeView {
     }
 }
 
+fn fill_percent(info: &str) -> Option<u32> {
+    field(info, "maxmemory_policy").filter(|policy| *policy == "noeviction")?;
+    let used: u64 = number(info, "used_memory_dataset")?;
+    let steps = used
+        .saturating_mul(50)
+        .checked_div(number(info, "maxmemory")?)?;
+    u32::try_from(steps.saturating_mul(2)).ok()
+}
+
 fn replica(info: &str, keys: u64) -> Replication {
     let link_up = field(info, "master_link_status") == Some("up");
     // -1: not connected since the start of the process.
-    let down_secs: Option<i64> =
-        field(info, "master_link_down_since_seconds").and_then(|secs| secs.parse().ok());
+    let down_secs: Option<i64> = number(info, "master_link_down_since_seconds");
     let is_outdated = down_secs.is_some_and(|secs| !(0..=REPLICA_VALID_SECS).contains(&secs));
     Replication::Replica {
         link_up,
@@ -263,7 +302,7 @@ fn member(line: &str) -> Option<(NodeId, Member)> {
     let slots = words
         // `[slot->-id]`: a slot that is being moved. It belongs to its source until the end.
         .filter(|word| !word.is_empty() && !word.starts_with('['))
-        .map(slot_range)
+        .map(SlotRange::parse)
         .collect::<Option<Slots>>()?;
     let member = Member {
         address: if flags.contains(&Flag::NoAddress) {
@@ -280,9 +319,8 @@ fn member(line: &str) -> Option<(NodeId, Member)> {
     Some((id, member))
 }
 
-fn slot_range(word: &str) -> Option<SlotRange> {
-    let (first, last) = word.split_once('-').unwrap_or((word, word));
-    SlotRange::new(first.parse().ok()?, last.parse().ok()?)
+fn number<T: std::str::FromStr>(text: &str, name: &str) -> Option<T> {
+    field(text, name)?.parse().ok()
 }
 
 /// Value of the line `name:value`.
@@ -319,6 +357,11 @@ a24df5ef0d3a2e7f1b5f5b6dbd0bc7ba4d5d0a3c 2001:db8::7:6379@16379 handshake - 0 0 
         assert_eq!(view.replication, Replication::Primary);
         let myself = view.myself().unwrap();
         assert_eq!(myself.slots.len(), 5462);
+        let open = OpenSlot {
+            slot: SlotRange::new(93, 93).unwrap(),
+            target: view.id.clone(),
+        };
+        assert_eq!(view.moves.open, [open]);
         assert_eq!(myself.address, Some("192.0.2.1".parse().unwrap()));
         let by_prefix = |prefix: &str| {
             let found = view

@@ -1,8 +1,6 @@
 //! Desired shape of a cache, and the decisions of its formation.
 
-use std::{collections::BTreeMap, fmt};
-
-use super::slots::SlotRange;
+use std::{collections::BTreeSet, fmt};
 
 /// Desired shape of a cluster. Each node belongs to one shard for ever, as primary or as replica,
 /// and its name contains the shard.
@@ -10,11 +8,29 @@ use super::slots::SlotRange;
 pub struct Shape {
     /// Name of the CacheTier.
     pub tier: String,
-    pub shards: u16,
-    pub replicas_per_shard: u16,
+    pub size: Size,
     pub zones: ZoneRule,
     /// The replica that the user allows to be promoted without its primary.
     pub promotion: Option<Promotion>,
+    /// The replica to which the user wants its primary to hand over.
+    pub failover: Option<Promotion>,
+    pub restarts: Restarts,
+}
+
+/// Number of nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Size {
+    pub shards: u16,
+    pub replicas_per_shard: u16,
+}
+
+/// Nodes whose pods must be replaced.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Restarts {
+    /// Pods whose StatefulSets do not have the wanted template yet.
+    pub outdated: BTreeSet<String>,
+    /// Whether a StatefulSet is replacing its pod.
+    pub is_running: bool,
 }
 
 /// How primaries are distributed over zones. The nodes of one shard are always in different zones.
@@ -26,18 +42,19 @@ pub enum ZoneRule {
     AnyMajority,
 }
 
-/// Permission to promote a replica that may lack the last writes. It is valid once, because a
-/// promotion gives the shard a new epoch.
+/// A replica that the user wants to be promoted. It is valid once, because a promotion
+/// gives the shard a new epoch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Promotion {
     /// Pod of the replica.
     pub pod: String,
-    /// Configuration epoch of the primary that does not answer.
+    /// Configuration epoch of its primary.
     pub epoch: u64,
 }
 
 impl Promotion {
-    /// Annotation on a CacheTier. Its value is `<pod>@<epoch>`.
+    /// Annotation on a CacheTier that accepts the loss of the last writes. Its value is
+    /// `<pod>@<epoch>`.
     pub const ANNOTATION: &str = "orlop.dev/promote-replica";
 
     /// Reads the value of the annotation. Any other text permits nothing.
@@ -57,11 +74,12 @@ impl fmt::Display for Promotion {
     }
 }
 
-/// Decisions of the formation. They are recorded in the status before any slot is assigned.
+/// The nodes that belong to the cluster. They are recorded in the status before they get any slot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Formation {
     /// Index of the first primary of each shard.
     pub primaries: Vec<u16>,
+    pub replicas_per_shard: u16,
     /// Whether the cluster has been complete. From then on it may contain data, and slots without
     /// an owner mean that data was lost.
     pub formed: bool,
@@ -80,32 +98,82 @@ impl Shape {
         format!("{}-0", self.stateful_set(shard, index))
     }
 
+    /// Shard and index of the node with this pod.
+    #[must_use]
+    pub fn position(&self, pod: &str) -> Option<(u16, u16)> {
+        let suffix = pod.strip_prefix(&self.tier)?.strip_prefix('-')?;
+        let (shard, index) = suffix.strip_suffix("-0")?.split_once('-')?;
+        let (shard, index) = (shard.parse().ok()?, index.parse().ok()?);
+        Size::MAX.contains(shard, index).then_some((shard, index))
+    }
+
+    /// The smallest size with the wanted nodes and these pods.
+    pub(super) fn size_with<'a>(&self, pods: impl Iterator<Item = &'a str>) -> Size {
+        let positions = pods.filter_map(|pod| self.position(pod));
+        positions.fold(self.size, |size, (shard, index)| {
+            size.union(Size {
+                shards: shard + 1,
+                replicas_per_shard: index,
+            })
+        })
+    }
+
+    /// The nodes that must run. A formation is completed with its recorded size.
+    #[must_use]
+    pub fn running_size(&self, recorded: Option<&Formation>) -> Size {
+        match recorded {
+            None => self.size,
+            Some(formation) if formation.formed => formation.size().union(self.size),
+            Some(formation) => formation.size(),
+        }
+    }
+}
+
+impl Size {
+    pub const MAX: Self = Self {
+        shards: 16,
+        replicas_per_shard: 3,
+    };
+
     /// Shard and index of every node.
-    pub fn positions(&self) -> impl Iterator<Item = (u16, u16)> + use<> {
+    pub fn positions(self) -> impl Iterator<Item = (u16, u16)> {
         let indices = 0..=self.replicas_per_shard;
         (0..self.shards).flat_map(move |shard| indices.clone().map(move |index| (shard, index)))
     }
 
     #[must_use]
-    pub fn range(&self, shard: u16) -> SlotRange {
-        SlotRange::of_shard(shard, self.shards)
+    pub const fn contains(self, shard: u16, index: u16) -> bool {
+        shard < self.shards && index <= self.replicas_per_shard
+    }
+
+    pub(super) fn union(self, other: Self) -> Self {
+        Self {
+            shards: self.shards.max(other.shards),
+            replicas_per_shard: self.replicas_per_shard.max(other.replicas_per_shard),
+        }
     }
 }
 
-/// Returns the zone with half of the primaries or more, and their number. If such a zone is lost,
-/// the other primaries are no majority and cannot promote a replica.
-pub(super) fn crowded_zone<'a>(
-    primaries: impl IntoIterator<Item = &'a str>,
-    shards: u16,
-) -> Option<(&'a str, usize)> {
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    for zone in primaries {
-        *counts.entry(zone).or_default() += 1;
+impl Formation {
+    #[must_use]
+    pub fn size(&self) -> Size {
+        Size {
+            shards: u16::try_from(self.primaries.len()).unwrap_or(u16::MAX),
+            replicas_per_shard: self.replicas_per_shard,
+        }
     }
-    counts
-        .into_iter()
-        .max_by_key(|(_, count)| *count)
-        .filter(|(_, count)| 2 * count >= usize::from(shards))
+
+    pub(super) fn resized(&self, size: Size) -> Self {
+        let first = |shard: u16| {
+            let index = self.primaries.get(usize::from(shard));
+            index.map_or(0, |index| size.replicas_per_shard.min(*index))
+        };
+        Self {
+            primaries: (0..size.shards).map(first).collect(),
+            replicas_per_shard: size.replicas_per_shard,
+            formed: self.formed,
+        }
+    }
 }
 
 #[cfg(test)]

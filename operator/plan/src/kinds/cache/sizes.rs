@@ -26,7 +26,7 @@ const REPLICA_BUFFER_MIN: u64 = 64 * MIB;
 /// Size of each node's volume. `recorded`: values in the status of an existing cache.
 ///
 /// # Errors
-/// When the declared size differs from the existing one, or is too small for a new cache.
+/// When the declared size is too small for a new cache.
 pub(super) fn storage(
     declared: &Valkey,
     memory: u64,
@@ -35,14 +35,11 @@ pub(super) fn storage(
     let invalid = |message: String| Invalid::new("spec.valkey.storage", message);
     let needed = memory.saturating_mul(VOLUME_FACTOR);
     match (&declared.storage, recorded) {
-        (Some(storage), Some(EffectiveCache { storage: was, .. }))
-            if storage.units() != was.units() =>
-        {
-            let message =
-                format!("cannot be changed from {was} to {storage}; create another cache");
-            Err(invalid(message))
+        (Some(storage), Some(recorded)) if storage.units() > recorded.storage.units() => {
+            Ok(storage.clone())
         }
-        // Volume claims are immutable, so an existing cache keeps its size.
+        // Volumes cannot shrink, and a rollback of the spec must not stop the repairs of the cache.
+        // Not every storage class can expand volumes, so the default does not follow `memory`.
         (_, Some(recorded)) => Ok(recorded.storage.clone()),
         (Some(storage), None) if storage.units() < Some(needed) => Err(invalid(format!(
             "must be at least {}, which is {VOLUME_FACTOR} times `spec.valkey.memory`",
@@ -129,6 +126,7 @@ mod tests {
             image: "valkey:9".to_owned(),
             shards: 3,
             replicas_per_shard: 1,
+            proxy_replicas: None,
             memory: Quantity::new("4Gi"),
             storage: Quantity::new(storage),
             eviction_policy: EvictionPolicy::NoEviction,
@@ -156,11 +154,12 @@ mod tests {
     #[test]
     fn an_existing_cache_keeps_its_volume_and_gets_a_warning() {
         let existing = recorded("1Gi");
-        for size in [None, Some("1Gi"), Some("1024Mi")] {
+        for size in [None, Some("1Gi"), Some("1024Mi"), Some("512Mi")] {
             let storage = storage(&declared(size), 4 * GIB, Some(&existing)).unwrap();
             assert_eq!(storage.as_str(), "1Gi");
         }
-        assert!(storage(&declared(Some("2Gi")), 4 * GIB, Some(&existing)).is_err());
+        let larger = storage(&declared(Some("2Gi")), 4 * GIB, Some(&existing)).unwrap();
+        assert_eq!(larger.as_str(), "2Gi");
         let warning = volume_warning(&existing, 4 * GIB).unwrap();
         assert!(warning.contains("`storage` (1Gi)") && warning.contains("`memory` (4Gi)"));
         assert_eq!(volume_warning(&recorded("12Gi"), 4 * GIB), None);

@@ -25,6 +25,13 @@ impl SlotRange {
         }
     }
 
+    /// Reads `first-last` or the number of one slot.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let (first, last) = text.split_once('-').unwrap_or((text, text));
+        Self::new(first.parse().ok()?, last.parse().ok()?)
+    }
+
     /// Slots of one of `shards` shards. The sizes of two shards differ by at most one slot.
     #[must_use]
     pub fn of_shard(shard: u16, shards: u16) -> Self {
@@ -48,7 +55,7 @@ impl SlotRange {
         self.last
     }
 
-    fn len(self) -> u32 {
+    pub(super) fn len(self) -> u32 {
         u32::from(self.last) - u32::from(self.first) + 1
     }
 }
@@ -83,6 +90,17 @@ impl Slots {
         self.0
             .iter()
             .any(|range| range.first <= wanted.first && wanted.last <= range.last)
+    }
+
+    pub fn ranges(&self) -> impl Iterator<Item = SlotRange> {
+        self.0.iter().copied()
+    }
+
+    /// The end of the last range, with at most `count` slots.
+    pub(super) fn last(&self, count: u32) -> Option<SlotRange> {
+        let range = self.0.last()?;
+        let before = u16::try_from(count.min(range.len()).checked_sub(1)?).ok()?;
+        SlotRange::new(range.last - before, range.last)
     }
 
     #[must_use]

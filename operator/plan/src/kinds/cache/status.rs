@@ -4,17 +4,19 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use orlop_crds::{
     BindingReference, CacheTierStatus, Reason, RootCause,
-    cache_tier::{CacheFormation, CacheNode, CacheRole, FormationPhase},
+    cache_tier::{CacheFormation, CacheNode, CacheRole, EffectiveCache, FormationPhase},
 };
 
 use super::{
     build,
     config::PORT,
     machine::Step,
+    proxy,
     reading::{CacheReading, Replication, State},
-    shape::Formation,
+    shape::{Formation, Size},
     sizes,
     validate::ValidatedCache,
+    volumes, workloads,
 };
 use crate::{
     Observed, Readiness,
@@ -32,23 +34,6 @@ pub(super) struct View<'a> {
     pub(super) now: Timestamp,
 }
 
-/// The recorded formation. `None` if it does not match the shards.
-pub(super) fn formation(
-    cache: &ValidatedCache,
-    recorded: Option<&CacheTierStatus>,
-) -> Option<Formation> {
-    let CacheFormation { phase, primaries } = recorded?.formation.as_ref()?;
-    let primaries: Vec<u16> = primaries
-        .iter()
-        .filter_map(|index| u16::try_from(*index).ok())
-        .filter(|index| *index <= cache.shape.replicas_per_shard)
-        .collect();
-    (primaries.len() == usize::from(cache.shape.shards)).then_some(Formation {
-        primaries,
-        formed: *phase == FormationPhase::Formed,
-    })
-}
-
 fn record(formation: &Formation) -> CacheFormation {
     CacheFormation {
         phase: if formation.formed {
@@ -61,6 +46,7 @@ fn record(formation: &Formation) -> CacheFormation {
             .iter()
             .map(|index| i32::from(*index))
             .collect(),
+        replicas_per_shard: Some(formation.replicas_per_shard.into()),
     }
 }
 
@@ -78,18 +64,36 @@ impl View<'_> {
             },
             endpoint: Some(format!("redis://{}:{PORT}", build::host(cache))),
             binding: Some(BindingReference::of(&cache.tier.name)),
-            effective: Some(cache.effective.clone()),
+            effective: Some(self.effective(recorded)),
             ..CacheTierStatus::default()
         }
+    }
+
+    /// The wanted values, except for sizes that are not reached yet.
+    fn effective(&self, recorded: Option<&CacheTierStatus>) -> EffectiveCache {
+        let mut effective = self.cache.effective.clone();
+        let Some(recorded) = recorded.and_then(|status| status.effective.as_ref()) else {
+            return effective;
+        };
+        let is_complete = self.step.is_some_and(|(_, step)| step.cause.is_none());
+        if self.cache.formation.is_some() && !is_complete {
+            effective.shards = recorded.shards;
+            effective.replicas_per_shard = recorded.replicas_per_shard;
+        }
+        // A size that the storage class refuses can be taken back.
+        if !volumes::are_expanded(self.cache, self.observed) {
+            effective.storage = recorded.storage.clone();
+        }
+        effective
     }
 
     /// `None` after a restart of the operator or of a pod, until the nodes were polled.
     pub(super) fn readiness(&self, recorded: Option<&CacheTierStatus>) -> Option<Readiness> {
         let step = self.step.map(|(_, step)| step);
         if step.is_some_and(|step| step.cause.is_none()) {
-            return Some(self.restart().unwrap_or_else(|| self.available()));
+            return Some(self.unfinished().unwrap_or_else(|| self.available()));
         }
-        let pods: Vec<&Pod> = self.observed.pods.iter().collect();
+        let pods = self.node_pods();
         let of_pods = diagnosis::diagnose(None, &pods, self.observed, self.now);
         if let Some(Cause { reason, message }) = of_pods {
             return Some(self.cache.tier.cause(reason, message).into());
@@ -97,10 +101,11 @@ impl View<'_> {
         if let Some((step, cause)) = step.and_then(|step| Some((step, step.cause.as_ref()?))) {
             let formation = step.formation.as_ref();
             let formed = formation.is_some_and(|formation| formation.formed);
-            let root = self
-                .cache
-                .tier
-                .cause(cause.reason(formed), cause.to_string());
+            let reason = match cause.reason(formed) {
+                Reason::Degraded if self.waits_for_new_nodes(recorded) => Reason::Progressing,
+                reason => reason,
+            };
+            let root = self.cache.tier.cause(reason, cause.to_string());
             let fix = cause.fix().unwrap_or_else(|| root.fix.clone());
             return Some(RootCause { fix, ..root }.into());
         }
@@ -114,36 +119,62 @@ impl View<'_> {
         })
     }
 
-    fn all_ready(&self) -> bool {
-        let pods = self.observed.pods.iter();
-        let ready = pods.filter(|pod| diagnosis::is_ready(pod));
-        ready.count() == self.cache.shape.positions().count()
+    fn size(&self) -> Size {
+        self.cache.shape.running_size(self.cache.formation.as_ref())
     }
 
-    /// Nodes that restart, or are about to, with a new configuration.
-    fn restart(&self) -> Option<Readiness> {
-        let restarts = self.observed.stateful_sets().any(|object| {
-            let status = object.status.as_ref();
-            let observed = status.and_then(|status| status.observed_generation);
-            let revisions =
-                status.map(|status| (&status.current_revision, &status.update_revision));
-            observed < object.metadata.generation
-                || revisions.is_some_and(|(current, update)| current != update)
+    /// Whether the cache grows, and all its earlier nodes are ready.
+    fn waits_for_new_nodes(&self, recorded: Option<&CacheTierStatus>) -> bool {
+        let Some(earlier) = recorded.and_then(|status| status.effective.as_ref()) else {
+            return false;
+        };
+        let is_new = |(shard, index): (u16, u16)| {
+            i32::from(shard) >= earlier.shards || i32::from(index) > earlier.replicas_per_shard
+        };
+        let mut nodes = self.size().positions().zip(self.nodes(recorded));
+        self.size().positions().any(is_new)
+            && nodes.all(|(position, node)| node.ready || is_new(position))
+    }
+
+    /// Pods of the nodes that must run.
+    fn node_pods(&self) -> Vec<&Pod> {
+        let name = |(shard, index)| self.cache.shape.pod(shard, index);
+        let names = self.size().positions().map(name);
+        names
+            .filter_map(|name| workloads::pod(self.observed, &name))
+            .collect()
+    }
+
+    fn all_ready(&self) -> bool {
+        let ready = self
+            .node_pods()
+            .into_iter()
+            .filter(|pod| diagnosis::is_ready(pod));
+        ready.count() == self.size().positions().count()
+    }
+
+    /// What is left to do beside the complete cluster.
+    fn unfinished(&self) -> Option<Readiness> {
+        let pending = self.is_pending.then(|| Cause {
+            reason: Reason::Progressing,
+            message: "the objects of the cache are being updated".to_owned(),
         });
-        (restarts || self.is_pending).then(|| {
-            let message = "nodes restart with a new configuration";
-            self.cache.tier.cause(Reason::Progressing, message).into()
-        })
+        let Cause { reason, message } =
+            proxy::cause(self.cache, self.observed, self.now).or(pending)?;
+        Some(self.cache.tier.cause(reason, message).into())
     }
 
     fn available(&self) -> Readiness {
         let shape = &self.cache.shape;
         let warning = sizes::volume_warning(&self.cache.effective, self.cache.memory);
+        let storage = &self.cache.effective.storage;
+        let larger = format!("volumes cannot shrink, so they keep {storage}");
+        let warning = warning.or(self.cache.keeps_larger_volumes.then_some(larger));
         let warning = warning.map(|warning| format!("; {warning}"));
         Readiness::available(format!(
             "{} shards with {} replicas each hold all slots{}",
-            shape.shards,
-            shape.replicas_per_shard,
+            shape.size.shards,
+            shape.size.replicas_per_shard,
             warning.unwrap_or_default()
         ))
     }
@@ -151,7 +182,7 @@ impl View<'_> {
     /// State of each node by its own answer. A node without an answer keeps its recorded state.
     fn nodes(&self, recorded: Option<&CacheTierStatus>) -> Vec<CacheNode> {
         let shape = &self.cache.shape;
-        let positions = shape.positions();
+        let positions = self.size().positions();
         positions
             .map(|(shard, index)| {
                 let name = shape.stateful_set(shard, index);
@@ -175,14 +206,31 @@ impl View<'_> {
                     Some(_) => (None, false),
                     None => last.map_or((None, false), |last| (last.role, last.ready)),
                 };
+                let (slots, epoch) = match read.map(|node| &node.state) {
+                    Some(state) => slots_and_epoch(state).unzip(),
+                    None => last.map_or((None, None), |last| (last.slots, last.epoch)),
+                };
                 CacheNode {
                     shard: i32::from(shard),
                     role,
                     zone: zone.or_else(|| last?.zone.clone()),
+                    slots,
+                    epoch,
                     ready,
                     name,
                 }
             })
             .collect()
     }
+}
+
+/// `None` unless the node is a primary with slots.
+fn slots_and_epoch(state: &State) -> Option<(i32, i64)> {
+    let State::Up(view) = state else {
+        return None;
+    };
+    let myself = view.myself().filter(|it| !it.slots.is_empty())?;
+    i32::try_from(myself.slots.len())
+        .ok()
+        .zip(i64::try_from(myself.epoch).ok())
 }

@@ -1,13 +1,15 @@
 //! Validation of a CacheTier.
 
 use orlop_crds::{
-    CacheTier,
-    cache_tier::{EffectiveCache, EvictionPolicy, ZoneMajority},
+    CacheTier, CacheTierStatus,
+    cache_tier::{CacheFormation, EffectiveCache, EvictionPolicy, FormationPhase, ZoneMajority},
     pod::{PodOptions, Resources},
 };
 
 use super::{
-    shape::{Promotion, Shape, ZoneRule},
+    FAILOVER_ANNOTATION,
+    proxy::{self, Proxy},
+    shape::{Formation, Promotion, Restarts, Shape, Size, ZoneRule},
     sizes,
 };
 use crate::{
@@ -21,6 +23,14 @@ use crate::{
 pub struct ValidatedCache {
     pub(super) tier: Tier,
     pub(super) shape: Shape,
+    /// The nodes that the status records.
+    pub(super) formation: Option<Formation>,
+    /// Whether the slots are to be distributed over another number of shards.
+    pub(super) is_resharding: bool,
+    pub(super) proxy: Option<Proxy>,
+    /// Whether the spec has a smaller `storage` than the existing volumes.
+    pub(super) keeps_larger_volumes: bool,
+    /// The wanted values. The status has them once they are reached.
     pub(super) effective: EffectiveCache,
     /// Image of the existing pods, if it is an older default.
     pub(super) existing_image: Option<String>,
@@ -47,7 +57,6 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Valida
     let shards = bounded("spec.valkey.shards", valkey.shards(), 1..=16)?;
     let replicas = valkey.replicas_per_shard();
     let replicas_per_shard = bounded("spec.valkey.replicasPerShard", replicas, 0..=3)?;
-    check_fixed_fields(object)?;
     let memory = valkey.memory().units().filter(|bytes| *bytes > 0);
     let memory = memory
         .ok_or_else(|| Invalid::new("spec.valkey.memory", "must be a positive amount of bytes"))?;
@@ -59,24 +68,36 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Valida
         .and_then(|recorded| older_default(&recorded.image, &image));
     let zone_majority = object.spec.zone_majority();
     let annotations = object.metadata.annotations.as_ref();
-    let promotion = annotations
-        .and_then(|annotations| annotations.get(Promotion::ANNOTATION))
-        .and_then(|text| Promotion::parse(text));
+    let request = |annotation| Promotion::parse(annotations?.get(annotation)?);
+    let proxy = proxy::validate(object, settings)?;
+    let proxy_replicas = proxy.as_ref().map_or(0, |proxy| proxy.replicas);
     Ok(ValidatedCache {
         shape: Shape {
             tier: tier.name.clone(),
-            shards,
-            replicas_per_shard,
+            size: Size {
+                shards,
+                replicas_per_shard,
+            },
             zones: match zone_majority {
                 ZoneMajority::Refuse => ZoneRule::MajoritySurvives,
                 ZoneMajority::Allow => ZoneRule::AnyMajority,
             },
-            promotion,
+            promotion: request(Promotion::ANNOTATION),
+            failover: request(FAILOVER_ANNOTATION),
+            restarts: Restarts::default(),
         },
+        formation: object.status.as_ref().and_then(formation),
+        is_resharding: recorded.is_some_and(|recorded| recorded.shards != valkey.shards()),
+        proxy,
+        keeps_larger_volumes: valkey
+            .storage
+            .as_ref()
+            .is_some_and(|it| it.units() < storage.units()),
         effective: EffectiveCache {
             image,
             shards: valkey.shards(),
             replicas_per_shard: valkey.replicas_per_shard(),
+            proxy_replicas: proxy::applies(object, settings).then_some(proxy_replicas),
             memory: valkey.memory(),
             storage,
             eviction_policy: valkey.eviction_policy(),
@@ -93,26 +114,29 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Valida
     })
 }
 
-/// The data of an existing cache is distributed by these fields.
-fn check_fixed_fields(object: &CacheTier) -> Result<(), Invalid> {
-    let status = object.status.as_ref();
-    let Some(fixed) = status.and_then(|status| status.effective.as_ref()) else {
-        return Ok(());
+/// The recorded formation. `None` if there is none, or if it is beyond the limits.
+fn formation(status: &CacheTierStatus) -> Option<Formation> {
+    let CacheFormation {
+        phase,
+        primaries,
+        replicas_per_shard,
+    } = status.formation.as_ref()?;
+    let of_older_status = || Some(status.effective.as_ref()?.replicas_per_shard);
+    let replicas_per_shard = u16::try_from(replicas_per_shard.or_else(of_older_status)?).ok()?;
+    let index = |index: &i32| {
+        u16::try_from(*index)
+            .ok()
+            .filter(|it| *it <= replicas_per_shard)
     };
-    let valkey = &object.spec.valkey;
-    let fields = [
-        ("shards", fixed.shards, valkey.shards()),
-        (
-            "replicasPerShard",
-            fixed.replicas_per_shard,
-            valkey.replicas_per_shard(),
-        ),
-    ];
-    let mut changed = fields.into_iter().filter(|(_, old, new)| old != new);
-    changed.next().map_or(Ok(()), |(field, old, new)| {
-        let message = format!("cannot be changed from {old} to {new} yet; create another cache");
-        Err(Invalid::new(format!("spec.valkey.{field}"), message))
-    })
+    let formation = Formation {
+        primaries: primaries.iter().map(index).collect::<Option<_>>()?,
+        replicas_per_shard,
+        formed: *phase == FormationPhase::Formed,
+    };
+    let last_shard = formation.size().shards.checked_sub(1)?;
+    Size::MAX
+        .contains(last_shard, replicas_per_shard)
+        .then_some(formation)
 }
 
 /// Value of the directive `maxmemory-policy`.

@@ -4,37 +4,42 @@ use super::{
     action::Command,
     cause::CacheCause,
     cluster_view::{ClusterView, LiveNode, MissingNode, SlotOwner},
-    machine::{Pending, act, command, is_first_primary},
+    machine::{Pending, act, command},
     reading::{Flag, NodeId, Replication, State},
-    shape::{Formation, Promotion, ZoneRule, crowded_zone},
+    shape::Promotion,
 };
 
 /// Succeeds if all nodes answer and agree, each shard has its primary and its replicas, and all
 /// nodes serve requests.
 pub(super) fn verify(cluster: &ClusterView<'_>) -> Result<(), Pending> {
-    let shape = cluster.shape;
-    for shard in 0..shape.shards {
+    let has_lost_slots = cluster.has_lost_slots();
+    // A shard that is being added or removed has no slots.
+    let needs_owner =
+        |shard: &u16| has_lost_slots || cluster.owner(*shard) != SlotOwner::Unassigned;
+    let mut shards: Vec<_> = (0..cluster.size.shards).filter(needs_owner).collect();
+    // A replica can take over even if the slots of another shard are lost.
+    shards.sort_by_key(|shard| cluster.owner(*shard) == SlotOwner::Unassigned);
+    for shard in shards {
         check_primary(cluster, shard)?;
     }
     if let Some(cause) = cluster.absence() {
         return Err(cause.into());
+    }
+    if !cluster.agrees() {
+        return Err(if cluster.has_one_view() {
+            CacheCause::OwnersMissing.into()
+        } else {
+            CacheCause::Converging.into()
+        });
     }
     let count = cluster.live.len();
     for node in &cluster.live {
         if node.view.members.len() != count {
             return Err(CacheCause::RemovingLostNodes.into());
         }
-        let is_connected_replica = matches!(
-            node.view.replication,
-            Replication::Replica { link_up: true, .. }
-        );
         let shard = node.shard;
-        let is_primary = (0..shape.shards).any(|shard| {
-            cluster
-                .primary(shard)
-                .is_some_and(|primary| primary.view.id == node.view.id)
-        });
-        if !is_primary && !is_connected_replica {
+        let is_leader = cluster.leader(shard).is_some_and(|it| it.name == node.name);
+        if !is_leader && !node.is_synced_replica() {
             return Err(CacheCause::AttachingReplicas { shard }.into());
         }
         let has_flag = |flag| node.view.members.values().any(|member| member.is(flag));
@@ -63,7 +68,12 @@ fn check_primary(cluster: &ClusterView<'_>, shard: u16) -> Result<(), Pending> {
         SlotOwner::One(id) | SlotOwner::Spreading(id) if cluster.by_id(id).is_none() => {
             return replace_primary(cluster, shard, id);
         }
-        SlotOwner::Unassigned if cluster.is_complete() => CacheCause::DataLost { shard },
+        SlotOwner::Unassigned if cluster.missing.iter().any(|node| node.shard == shard) => {
+            shard_down(cluster, shard)
+        }
+        // The owner of the lost slots may be among the nodes of another shard.
+        SlotOwner::Unassigned if !cluster.is_complete() => return Ok(()),
+        SlotOwner::Unassigned if cluster.has_lasting_loss() => CacheCause::DataLost { shard },
         SlotOwner::Unassigned
         | SlotOwner::One(_)
         | SlotOwner::Spreading(_)
@@ -91,23 +101,13 @@ fn shard_down(cluster: &ClusterView<'_>, shard: u16) -> CacheCause {
 fn replace_primary(cluster: &ClusterView<'_>, shard: u16, owner: &NodeId) -> Result<(), Pending> {
     let replicas: Vec<_> = cluster
         .nodes_of(shard)
-        .filter(|node| {
-            let myself = node.view.myself();
-            myself.is_some_and(|member| member.primary.as_ref() == Some(owner))
-        })
+        .filter(|node| node.follows(owner))
         .collect();
-    if replicas.is_empty() {
-        return Err(if cluster.is_complete() {
-            CacheCause::DataLost { shard }.into()
-        } else {
-            shard_down(cluster, shard).into()
-        });
-    }
-    let shards = cluster.shape.shards;
-    let primaries = (0..shards)
+    let shards = cluster.voters();
+    let primaries = (0..cluster.size.shards)
         .filter(|shard| cluster.primary(*shard).is_some())
         .count();
-    if 2 * primaries <= usize::from(shards) {
+    if 2 * primaries <= shards {
         return Err(CacheCause::NoMajority { primaries, shards }.into());
     }
     let failing_over = CacheCause::FailingOver { shard };
@@ -142,40 +142,5 @@ fn outdated_keys(node: &LiveNode<'_>) -> Option<u64> {
     match node.view.replication {
         Replication::Primary => None,
         Replication::Replica { outdated_keys, .. } => outdated_keys,
-    }
-}
-
-/// After failovers one zone may contain half of the primaries or more. They move back one by one to
-/// the first primaries of the formation.
-pub(super) fn balance_zones(
-    cluster: &ClusterView<'_>,
-    formation: &Formation,
-) -> Result<(), Pending> {
-    let shape = cluster.shape;
-    let primaries: Vec<_> = (0..shape.shards)
-        .filter_map(|shard| cluster.primary(shard))
-        .collect();
-    let zones = primaries.iter().filter_map(|node| node.zone);
-    let Some((zone, _)) = crowded_zone(zones, shape.shards) else {
-        return Ok(());
-    };
-    if shape.zones == ZoneRule::AnyMajority {
-        return Ok(());
-    }
-    let moved = (0..shape.shards)
-        .zip(&primaries)
-        .find_map(|(shard, primary)| {
-            let first = cluster
-                .nodes_of(shard)
-                .find(|node| is_first_primary(node, formation))?;
-            let moves = primary.zone == Some(zone) && first.zone != Some(zone);
-            moves.then_some((shard, first))
-        });
-    match moved {
-        Some((shard, first)) => act(
-            vec![command(first, Command::Failover)],
-            CacheCause::BalancingZones { shard },
-        ),
-        None => Ok(()),
     }
 }

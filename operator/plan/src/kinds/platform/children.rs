@@ -6,6 +6,8 @@ use orlop_crds::{
     app_platform::{ApiComponent, ServiceComponent, WorkerComponent},
     app_service::{ObjectReference, Use},
     cache_tier::CacheClass,
+    cdn::ApiCdn,
+    edge::Route,
     pod::ContainerOptions,
     release::WorkerRelease,
 };
@@ -48,7 +50,7 @@ fn api(platform: &ValidatedPlatform, component: &ApiComponent) -> AppService {
         name,
         api,
         template,
-        routes: _,
+        routes,
     } = component;
     AppService {
         metadata: metadata(platform, name),
@@ -58,6 +60,7 @@ fn api(platform: &ValidatedPlatform, component: &ApiComponent) -> AppService {
             container: ContainerOptions::default(),
             api: Some(with_object_names(platform, api)),
             classes: classes(platform, api),
+            cdn: cdn(routes),
             template: template_with_defaults(&platform.spec, template),
             uses: Vec::new(),
         },
@@ -90,9 +93,16 @@ fn with_object_names(platform: &ValidatedPlatform, api: &Api) -> Api {
 fn classes(platform: &ValidatedPlatform, api: &Api) -> Vec<CacheClass> {
     let mut caches = platform.spec.caches.iter();
     let cache = caches.find(|cache| Some(&cache.name) == api.cache.as_ref());
-    cache
-        .map(|cache| cache.spec.classes.clone())
-        .unwrap_or_default()
+    let classes = cache.into_iter().flat_map(|cache| &cache.spec.classes);
+    classes.map(|it| it.class.clone()).collect()
+}
+
+/// The times of the routes only concern the edge, so their change releases no revision.
+fn cdn(routes: &[Route]) -> Option<ApiCdn> {
+    let mut declared = routes.iter().filter_map(|it| it.cdn.as_ref()).peekable();
+    declared.peek()?;
+    let purge = declared.find_map(|cdn| cdn.purge.clone());
+    Some(ApiCdn { purge })
 }
 
 fn service(platform: &ValidatedPlatform, component: &ServiceComponent) -> AppService {
@@ -114,6 +124,7 @@ fn service(platform: &ValidatedPlatform, component: &ServiceComponent) -> AppSer
             container: container.clone(),
             api: None,
             classes: Vec::new(),
+            cdn: None,
             template: template_with_defaults(&platform.spec, template),
             uses: uses.collect(),
         },

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::{
     api::{
-        apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment},
+        apps::v1::{Deployment, DeploymentSpec},
         core::v1::{
             ConfigMap, ConfigMapVolumeSource, Container, ContainerPort, EmptyDirVolumeSource,
             KeyToPath, PodSpec, PodTemplateSpec, ProjectedVolumeSource, SecretProjection, Service,
@@ -39,6 +39,9 @@ pub(super) const HTTP_PORT: i32 = 80;
 const METRICS_PORT: i32 = 9090;
 /// Time after the stop signal: 15 s for idle connections, then 30 s for open requests.
 const STOP_SECS: i64 = 15 + 30;
+/// Room for the cached responses, and for those that arrive before nginx removes old ones. The
+/// kubelet evicts a pod whose volume is larger.
+const CACHE_SIZE_MAX: &str = "3Gi";
 
 /// All objects of the edge in the order in which they are applied. Empty without routes.
 pub(super) fn objects(platform: &ValidatedPlatform, observed: &Observed) -> Vec<Object> {
@@ -86,14 +89,7 @@ fn deployment(platform: &ValidatedPlatform, edge: &Edge, fingerprint: String) ->
             replicas: Some(edge.replicas()),
             revision_history_limit: Some(2),
             selector: label_selector(platform),
-            strategy: Some(DeploymentStrategy {
-                type_: Some("RollingUpdate".to_owned()),
-                // A new configuration does not reduce the capacity.
-                rolling_update: Some(RollingUpdateDeployment {
-                    max_surge: Some(IntOrString::Int(1)),
-                    max_unavailable: Some(IntOrString::Int(0)),
-                }),
-            }),
+            strategy: Some(pods::surge_one()),
             template: PodTemplateSpec {
                 metadata: Some(ObjectMeta {
                     labels: Some(labels),
@@ -128,6 +124,14 @@ fn pod(platform: &ValidatedPlatform, edge: &Edge) -> PodSpec {
         },
     ];
     volumes.extend(certificate_volume(&edge.tls));
+    volumes.extend(platform.has_edge_cache().then(|| Volume {
+        name: "cache".to_owned(),
+        empty_dir: Some(EmptyDirVolumeSource {
+            medium: None,
+            size_limit: Some(Quantity(CACHE_SIZE_MAX.to_owned())),
+        }),
+        ..Volume::default()
+    }));
     PodSpec {
         containers: vec![container(platform, edge)],
         enable_service_links: Some(false),
@@ -189,6 +193,9 @@ fn container(platform: &ValidatedPlatform, edge: &Edge) -> Container {
     if !edge.tls.is_empty() {
         ports.push(port("https", nginx::TLS_PORT));
         mounts.push(mount("tls", nginx::TLS_DIR));
+    }
+    if platform.has_edge_cache() {
+        mounts.push(mount("cache", nginx::CACHE_DIR));
     }
     let mut security = pods::restricted_container();
     security.read_only_root_filesystem = Some(true);

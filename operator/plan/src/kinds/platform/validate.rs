@@ -1,5 +1,6 @@
 //! Validation of an AppPlatform.
 
+mod cdn;
 mod edge;
 mod job;
 
@@ -9,6 +10,7 @@ use orlop_contract::types::Publish;
 use orlop_crds::{
     AppPlatform, AppPlatformSpec,
     app_platform::BrokerComponent,
+    cdn::Cdn,
     edge::{Edge, Route, RouteProtocol},
     pod::{Protocol, ServiceTemplate},
     release::Preview,
@@ -59,6 +61,11 @@ impl ValidatedPlatform {
         (service.container.protocol == Some(Protocol::Tcp)).then_some(service.port)
     }
 
+    /// Whether the edge stores the responses of a route.
+    pub(crate) fn has_edge_cache(&self) -> bool {
+        routed(&self.spec).any(|it| it.is_cached_at_edge())
+    }
+
     /// Components with routes.
     pub(crate) fn routed(&self) -> Vec<Routed<'_>> {
         routed(&self.spec)
@@ -89,6 +96,15 @@ impl Routed<'_> {
     /// Whether a route has the protocol.
     pub(crate) fn uses(&self, protocol: RouteProtocol) -> bool {
         self.routes.iter().any(|route| route.protocol() == protocol)
+    }
+
+    /// `cdn` of each route that has it.
+    pub(crate) fn cdns(&self) -> impl Iterator<Item = &Cdn> {
+        self.routes.iter().filter_map(|route| route.cdn.as_ref())
+    }
+
+    pub(crate) fn is_cached_at_edge(&self) -> bool {
+        self.routes.iter().any(Route::is_cached_at_edge)
     }
 
     /// All hosts and paths that lead to the component.
@@ -127,6 +143,7 @@ pub(crate) fn validate(
     cache_names(&name, spec)?;
     references(spec, &components)?;
     events(spec)?;
+    cdn::validate(spec)?;
     let jobs = spec.jobs.iter();
     let jobs = jobs.map(|declared| job::validate(declared, format!("{name}-{}", declared.name)));
     let jobs = jobs.collect::<Result<_, _>>()?;

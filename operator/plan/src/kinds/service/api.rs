@@ -9,7 +9,7 @@ use orlop_contract::{HEALTH_PORT, api as contract};
 use orlop_crds::{
     Api, AppServiceSpec,
     cache_tier::CacheClass,
-    pod::{Amounts, Resources},
+    pod::{Amounts, EnvVar, KeyReference, Resources},
 };
 
 use super::build;
@@ -38,6 +38,7 @@ impl ShippedApi {
     pub(super) fn new(
         api: &Api,
         spec: &AppServiceSpec,
+        name: &str,
         component: &str,
         settings: &Settings,
     ) -> Result<Self, Invalid> {
@@ -63,6 +64,10 @@ impl ShippedApi {
             schema: component.replace('-', "_"),
             types: api.types.clone(),
             cache_classes: spec.classes.iter().map(cache_class).collect(),
+            cdn: spec.cdn.as_ref().map(|cdn| contract::Cdn {
+                key_prefix: name.to_owned(),
+                purge: cdn.purge.as_ref().map(|purge| purge.format),
+            }),
             limits: contract::ApiLimits::default(),
         };
         if let Err(problems) = config.validate()
@@ -91,7 +96,7 @@ impl ShippedApi {
     }
 
     pub(super) fn volume() -> Volume {
-        let (_, file) = config_path();
+        let (_, file) = pods::split_path(contract::CONFIG_PATH);
         pods::annotation_volume(CONFIG_VOLUME, labels::API_CONFIG, file)
     }
 
@@ -103,7 +108,7 @@ impl ShippedApi {
             protocol: Some("TCP".to_owned()),
             ..ContainerPort::default()
         };
-        let (directory, _) = config_path();
+        let (directory, _) = pods::split_path(contract::CONFIG_PATH);
         let mut security = pods::restricted_container();
         security.read_only_root_filesystem = Some(true);
         Container {
@@ -138,11 +143,32 @@ impl ShippedApi {
     }
 }
 
-/// Directory and file name.
-fn config_path() -> (&'static str, &'static str) {
-    contract::CONFIG_PATH
-        .rsplit_once('/')
-        .unwrap_or(("/", contract::CONFIG_PATH))
+/// Adds the endpoint for purges to the declared variables, so that its values belong to the revision
+/// like those of every other Secret. A declared variable of the same name is kept.
+pub(super) fn add_purge_variables(spec: &mut AppServiceSpec) {
+    let Some(purge) = spec.cdn.as_ref().and_then(|cdn| cdn.purge.as_ref()) else {
+        return;
+    };
+    let env = &mut spec.template.program.env;
+    for (name, key) in [
+        (contract::PURGE_URL, "url"),
+        (contract::PURGE_TOKEN, "token"),
+    ] {
+        if env.iter().any(|declared| declared.name == name) {
+            continue;
+        }
+        env.push(EnvVar {
+            name: name.to_owned(),
+            value: None,
+            secret_key_ref: Some(KeyReference {
+                name: purge.secret_name.clone(),
+                key: key.to_owned(),
+            }),
+            config_map_key_ref: None,
+            field_ref: None,
+            resource_field_ref: None,
+        });
+    }
 }
 
 fn cache_class(class: &CacheClass) -> contract::CacheClass {

@@ -6,7 +6,10 @@ use orlop_crds::{
     release::{self, CheckTime, Preview, Release, ReleaseRecord},
 };
 
-use super::{api::ShippedApi, build};
+use super::{
+    api::{self, ShippedApi},
+    build,
+};
 use crate::{
     Invalid, Observed, Settings,
     engine::validation::{NAME_CHARS_MAX, bounded, object_name},
@@ -113,20 +116,21 @@ pub(super) fn validate(
 ) -> Result<ValidatedService, Invalid> {
     let metadata = &object.metadata;
     let name = object_name(metadata, NAME_CHARS_MAX)?;
-    let spec = object.spec.clone();
+    let mut spec = object.spec.clone();
+    let revision = Revision::of(&spec).map_err(|error| Invalid::new("spec", error.to_string()))?;
+    api::add_purge_variables(&mut spec);
     check_size(&spec.template)?;
     let extensions = &spec.container.extensions;
     let template = &spec.template;
     let scale = template.scale.as_ref();
     let replicas = scale.map_or(template.replicas, |scale| Some(scale.max));
-    let revision = Revision::of(&spec).map_err(|error| Invalid::new("spec", error.to_string()))?;
     let (component, part_of) = metadata::component(metadata);
     program::check(extensions, &component, replicas.unwrap_or(1))?;
     let release = spec.template.release.clone().unwrap_or_default();
     let annotations = metadata.annotations.as_ref();
     let command = annotations.and_then(|annotations| annotations.get(release::COMMAND));
     Ok(ValidatedService {
-        workload: workload(&spec, &component, settings)?,
+        workload: workload(&spec, &name, &component, settings)?,
         policy: policy(&release),
         release,
         record: object
@@ -173,6 +177,7 @@ fn check_size(template: &ServiceTemplate) -> Result<(), Invalid> {
 
 fn workload(
     spec: &AppServiceSpec,
+    name: &str,
     component: &str,
     settings: &Settings,
 ) -> Result<Workload, Invalid> {
@@ -187,7 +192,7 @@ fn workload(
             })
         }
         (None, Some(api)) => {
-            let api = ShippedApi::new(api, spec, component, settings)?;
+            let api = ShippedApi::new(api, spec, name, component, settings)?;
             Ok(Workload::Api(Box::new(api)))
         }
         _ => {

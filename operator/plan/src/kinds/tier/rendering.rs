@@ -28,6 +28,12 @@ impl Rendering {
         }
     }
 
+    /// `None` for a new tier. A tier whose nodes are updated one by one has StatefulSets of two
+    /// renderings.
+    pub(crate) fn of_tier(observed: &Observed) -> Option<Self> {
+        observed.stateful_sets().map(Self::of).max()
+    }
+
     /// Reads the annotation. A rendering of a newer operator counts as the newest known one.
     fn of(stateful_set: &StatefulSet) -> Self {
         let annotations = stateful_set.metadata.annotations.as_ref();
@@ -48,8 +54,7 @@ pub(crate) fn choose<T>(
     as_existing: impl FnOnce(&T, Rendering) -> T,
     stateful_sets: impl Fn(&T) -> Vec<StatefulSet>,
 ) -> T {
-    // A tier whose nodes are updated one by one has StatefulSets of two renderings.
-    let Some(existing) = observed.stateful_sets().map(Rendering::of).max() else {
+    let Some(existing) = Rendering::of_tier(observed) else {
         return newest;
     };
     let unchanged = as_existing(&newest, existing);

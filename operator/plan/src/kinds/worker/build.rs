@@ -123,7 +123,7 @@ pub(super) fn pod_template(
     labels.insert(labels::REVISION.to_owned(), revision.to_string());
     let config = serde_json::to_string(&config(pool, queue))?;
     let grace = stop_secs(pool);
-    let (_, file) = config_path();
+    let (_, file) = pods::split_path(CONFIG_PATH);
     let program = Program {
         owner: &pool.identity.name,
         options: &pool.program,
@@ -196,7 +196,7 @@ fn deployment(
 fn container(pool: &ValidatedPool) -> Container {
     let mut security = pods::restricted_container();
     security.read_only_root_filesystem = Some(true);
-    let (directory, _) = config_path();
+    let (directory, _) = pods::split_path(CONFIG_PATH);
     Container {
         name: pool.identity.component.clone(),
         image: Some(pool.image.clone()),
@@ -234,11 +234,6 @@ fn broker_url(pool: &ValidatedPool) -> EnvVar {
         }),
         ..EnvVar::default()
     }
-}
-
-/// Directory and name of the configuration file.
-fn config_path() -> (&'static str, &'static str) {
-    CONFIG_PATH.rsplit_once('/').unwrap_or(("", CONFIG_PATH))
 }
 
 fn config(pool: &ValidatedPool, queue: &Queue) -> WorkerConfig {

@@ -1,6 +1,6 @@
 //! Simple models of the data services. Their state is on the volumes of their pods. A broker stores
-//! what is declared. All nodes of a cache agree at once, and no replica takes over, since each node
-//! comes back with its data.
+//! what is declared. All nodes of a cache agree at once, and a replica takes over only by a
+//! command, since each node comes back with its data.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -124,6 +124,15 @@ impl DataServices {
             }
             return;
         }
+        if *command == Command::Failover {
+            let old = self.node_mut(id).primary.take().unwrap();
+            let old = self.node_mut(&old);
+            old.primary = Some(id.clone());
+            let (slots, epoch) = (std::mem::take(&mut old.slots), old.epoch + 1);
+            let node = self.node_mut(id);
+            (node.slots, node.epoch) = (slots, epoch);
+            return;
+        }
         let node = self.node_mut(id);
         match command {
             Command::SetConfigEpoch(epoch) => node.epoch = *epoch,
@@ -132,9 +141,7 @@ impl DataServices {
             Command::Forget(lost) => {
                 node.members.remove(lost);
             }
-            Command::Meet(_) | Command::Failover | Command::Promote => {
-                unreachable!("no replica takes over in this model")
-            }
+            other => unreachable!("this model has no lost nodes and one size: {other:?}"),
         }
     }
 
@@ -210,6 +217,8 @@ fn view(api: &ApiServer, me: &CacheNode, nodes: &[(&ValkeyNode, Option<CacheNode
         serves: owned == u32::from(SLOTS),
         stray_keys: 0,
         writes_fail: false,
+        moves: cache::moves::Moves::default(),
+        fill_percent: None,
         replication: match &me.primary {
             None => Replication::Primary,
             Some(primary) => Replication::Replica {

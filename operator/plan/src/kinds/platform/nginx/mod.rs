@@ -4,11 +4,12 @@
 //!   each host, and `routes` writes their locations.
 //! - Preview requests go to a Service that exists all the time, with or without pods. So a release
 //!   changes nothing in this configuration.
-//! - Bodies of requests are streamed and never stored. The only writable directory is small and in
-//!   memory.
+//! - Bodies of requests are streamed and never stored. `/tmp` is small and in memory. Only the
+//!   module `cdn` stores responses, in a volume of their own.
 //! - Texts of users are quoted arguments. Validation accepts only characters without a meaning for
 //!   nginx.
 
+mod cdn;
 mod cors;
 mod headers;
 mod log;
@@ -29,6 +30,8 @@ pub(super) const TLS_PORT: i32 = 8443;
 pub(super) const HEALTH_PORT: i32 = 8081;
 /// Directory with a folder for each certificate's Secret.
 pub(super) const TLS_DIR: &str = "/etc/orlop/tls";
+/// Directory of the cached responses.
+pub(super) const CACHE_DIR: &str = "/tmp/cache";
 
 /// File that each server includes. An application can have hundreds of servers.
 const DIRECT_REQUESTS: &str = "direct-requests.conf";
@@ -48,6 +51,7 @@ fn config(platform: &ValidatedPlatform, edge: &Edge) -> String {
     text += &log::directives(&platform.name, edge);
     text += &headers::directives(edge);
     text += &policies.maps();
+    text += &cdn::directives(&routed);
     text += "\n";
     text += &upstreams::upstreams(platform, &routed);
     text += &health();

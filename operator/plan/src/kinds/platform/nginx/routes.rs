@@ -6,7 +6,7 @@ use orlop_crds::{
 };
 
 use super::{
-    argument,
+    argument, cdn,
     cors::CorsPolicies,
     lines,
     upstreams::{preview_upstream, upstream},
@@ -16,13 +16,20 @@ use crate::kinds::platform::validate::Routed;
 /// Locations of a route, and of the same route below the preview path.
 pub(super) fn locations(routed: &Routed<'_>, route: &Route, policies: &CorsPolicies<'_>) -> String {
     let mut settings = settings(routed, route);
-    settings.extend(policies.directives(route));
+    let cors = policies.directives(route);
+    let mut of_preview = settings.clone();
+    if let Some(declared) = &route.cdn {
+        settings.extend(cdn::served(routed, declared, !cors.is_empty()));
+        of_preview.extend(cdn::previewed());
+    }
+    settings.extend(cors.iter().cloned());
+    of_preview.extend(cors);
     let path = route.path.trim_end_matches('/');
     let to = |upstream: &str| vec![pass(route, upstream)];
     let mut text = matching(path, &settings, |_| to(&upstream(routed, route.protocol())));
     if let Some(below) = routed.preview_path() {
         let upstream = preview_upstream(routed.name);
-        text += &matching(&format!("{below}{path}"), &settings, |is_below| {
+        text += &matching(&format!("{below}{path}"), &of_preview, |is_below| {
             preview(route, &upstream, below, is_below)
         });
     }

@@ -56,8 +56,10 @@ impl<'a> Server<'a> {
         }
     }
 
+    /// A route with `cdn` counts as six, because its configuration is that much longer.
     pub(in crate::kinds::platform) fn route_count(&self) -> usize {
-        self.routes.len()
+        let count = |it: &HostRoute<'_>| if it.route.cdn.is_some() { 6 } else { 1 };
+        self.routes.iter().map(count).sum()
     }
 
     fn is_same(&self, other: &Self) -> bool {

@@ -43,7 +43,7 @@ pub(super) fn validate(routed: &[Routed<'_>], edge: &Edge) -> Result<(), Invalid
     let count: usize = servers.iter().map(nginx::Server::route_count).sum();
     if count > ROUTES_MAX {
         let message = format!(
-            "must be at most {ROUTES_MAX} for all hosts together, but are {count}; a route without `host` counts for each host"
+            "must be at most {ROUTES_MAX} for all hosts together, but are {count}; a route without `host` counts for each host, and a route with `cdn` counts six times"
         );
         return Err(invalid("routes", &message));
     }
@@ -60,9 +60,12 @@ fn texts(field: &str, route: &Route) -> Result<(), Invalid> {
         timeout: _,
         buffering: _,
         cors,
+        cdn,
     } = route;
     let texts = [name, path].into_iter().chain(host);
     plain(field, texts.map(String::as_str))?;
+    let keys = cdn.iter().flat_map(|cdn| &cdn.keys);
+    plain(&format!("{field}.cdn.keys"), keys.map(String::as_str))?;
     origins(&format!("{field}.cors"), cors.as_ref())
 }
 

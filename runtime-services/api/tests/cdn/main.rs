@@ -1,0 +1,14 @@
+//! `routes[].cdn` with the configurations that the operator writes, the nginx of the edge's image,
+//! and a real PostgreSQL. `cargo xtask test` unpacks the image to `ORLOP_TEST_EDGE`.
+
+#![allow(clippy::unwrap_used, clippy::panic)]
+
+mod application;
+#[allow(dead_code)]
+#[path = "../rest/client.rs"]
+mod client;
+mod edge;
+mod mock;
+mod purges;
+#[path = "../support/mod.rs"]
+mod support;
