@@ -2,7 +2,8 @@
 
 use std::{ffi::OsString, path::PathBuf, time::Duration};
 
-use clap::{CommandFactory as _, Parser, Subcommand, ValueEnum};
+use clap::{CommandFactory as _, Parser, Subcommand, ValueEnum, builder::RangedU64ValueParser};
+use orlop_contract::cache::HOT_KEYS_MAX;
 
 const EXIT_CODES: &str = "\
 Exit codes:
@@ -39,6 +40,10 @@ Failed jobs of a queue are in its dead-letter queue, <queue>.dead.
 
 The connection goes through the Kubernetes API to a pod of the broker. It needs the permissions to get
 the Secret <broker>-auth, and to get and create pods/portforward.";
+
+const CACHE_HELP: &str = "\
+NAME is a CacheTier, an application, a component or APPLICATION/COMPONENT. It can be omitted if the
+namespace has one cache.";
 
 #[derive(Parser)]
 #[command(
@@ -88,6 +93,9 @@ pub(crate) enum Verb {
     /// Show queues and their messages, and put failed jobs back
     #[command(subcommand, after_help = QUEUE_HELP)]
     Queue(Queue),
+    /// Show the nodes and the hot keys of caches, and move their primaries
+    #[command(subcommand, after_help = CACHE_HELP)]
+    Cache(Cache),
 }
 
 #[derive(clap::Args)]
@@ -340,6 +348,79 @@ pub(crate) struct Purge {
     /// Delete without a question
     #[arg(long)]
     pub(crate) yes: bool,
+}
+
+#[derive(Subcommand)]
+pub(crate) enum Cache {
+    /// List caches with their sizes, and whether they are ready
+    Status(CacheView),
+    /// Show the role, the zone and the slots of each node
+    Topology(Topology),
+    /// Distribute the primaries evenly over the zones, by one failover after the other
+    Rebalance(Rebalance),
+    /// Make a replica the primary of its shard, without a loss of writes
+    Failover(Failover),
+    /// Show the keys that commands through the proxy use most
+    HotKeys(HotKeys),
+}
+
+#[derive(clap::Args)]
+pub(crate) struct CacheView {
+    /// Cache; also an application, a component or APPLICATION/COMPONENT
+    pub(crate) name: Option<String>,
+    /// Format; default: text
+    #[arg(short, long, value_enum)]
+    pub(crate) output: Option<Format>,
+}
+
+#[derive(clap::Args)]
+pub(crate) struct Topology {
+    #[command(flatten)]
+    pub(crate) view: CacheView,
+    /// Continue, and show each change
+    #[arg(short, long, conflicts_with = "output")]
+    pub(crate) watch: bool,
+}
+
+#[derive(clap::Args)]
+pub(crate) struct Rebalance {
+    #[command(flatten)]
+    pub(crate) view: CacheView,
+    /// Only show the failovers
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    /// Longest wait for each failover, such as 90s or 5m
+    #[arg(long, default_value = "1m", value_parser = duration)]
+    pub(crate) timeout: Duration,
+}
+
+#[derive(clap::Args)]
+#[command(group = clap::ArgGroup::new("target").required(true))]
+pub(crate) struct Failover {
+    #[command(flatten)]
+    pub(crate) view: CacheView,
+    /// Number of the shard; its ready replica in the zone with the fewest primaries takes over
+    #[arg(long, value_name = "N", group = "target")]
+    pub(crate) shard: Option<i32>,
+    /// Replica that takes over: the name of its node or of its pod
+    #[arg(long, value_name = "NODE", group = "target")]
+    pub(crate) to: Option<String>,
+    /// Longest wait, such as 90s or 5m
+    #[arg(long, default_value = "1m", value_parser = duration)]
+    pub(crate) timeout: Duration,
+}
+
+#[derive(clap::Args)]
+pub(crate) struct HotKeys {
+    #[command(flatten)]
+    pub(crate) view: CacheView,
+    /// Most keys to show, up to 100
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = hot_keys_limit())]
+    pub(crate) limit: usize,
+}
+
+fn hot_keys_limit() -> RangedU64ValueParser<usize> {
+    (1..=HOT_KEYS_MAX as u64).into()
 }
 
 /// Returns the verb of a command line that may be wrong. `words` lacks the name of the program.

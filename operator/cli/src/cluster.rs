@@ -22,6 +22,8 @@ use crate::{
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// Most objects of one kind that are listed.
 pub(crate) const LIST_LIMIT: u32 = 5000;
+/// Most failed reads in a row, twice a second: half a minute, in which an API server can restart.
+pub(crate) const FAILED_READS_MAX: u32 = 60;
 
 const NO_CLUSTER: &str = "failed to find a cluster: name one with --kubeconfig and --context";
 
@@ -155,12 +157,18 @@ async fn list(
 }
 
 fn resource(kind: &str) -> ApiResource {
-    let known = orlop_schema::kinds()
-        .iter()
-        .find(|known| known.name == kind);
-    let plural = known.map(|known| known.plural.as_str()).unwrap_or_default();
+    let plural = AnyObject::plural(kind).unwrap_or_default();
     let gvk = GroupVersionKind::gvk(orlop_crds::GROUP, orlop_crds::VERSION, kind);
-    ApiResource::from_gvk_with_plural(&gvk, plural)
+    ApiResource::from_gvk_with_plural(&gvk, &plural)
+}
+
+/// Whether another read fails as well: the object is gone, or the user may not read it.
+pub(crate) fn is_permanent(error: &anyhow::Error) -> bool {
+    match error.downcast_ref::<kube::Error>() {
+        Some(kube::Error::Api(status)) => (400..500).contains(&status.code) && status.code != 429,
+        Some(_) => false,
+        None => true,
+    }
 }
 
 /// Runs a verb that needs a cluster. Ctrl-C ends it.

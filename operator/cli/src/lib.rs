@@ -3,15 +3,18 @@
 //! `render` validates manifests with the schema of the API server and plans with the operator's engine,
 //! without a cluster. `plan` runs the same engine over the objects of a cluster. `apply`, `status`, `why`
 //! and `release` show what the operator reports. `queue` shows and moves messages of brokers.
+//! `cache` shows the nodes and the hot keys of caches, and asks for failovers.
 //!
 //! Results go to standard output, everything else to standard error. Scripts can rely on the exit codes:
 //! see [`Failure`].
 
 mod apply;
 mod args;
+mod cache;
 mod cluster;
 mod encoding;
 mod failure;
+mod forward;
 mod init;
 mod manifest;
 mod object;
@@ -70,6 +73,7 @@ fn run(args: Args) -> Result<ExitCode, Failure> {
         Verb::Why(why) => cluster::block_on(why::run(&why, connection)),
         Verb::Release(verb) => cluster::block_on(release::run(&verb, connection)),
         Verb::Queue(verb) => cluster::block_on(queue::run(&verb, connection)),
+        Verb::Cache(verb) => cluster::block_on(cache::run(&verb, connection)),
     }?;
     Ok(ExitCode::SUCCESS)
 }

@@ -1,5 +1,7 @@
 //! An object of any of Orlop's kinds.
 
+use std::borrow::Cow;
+
 use anyhow::{Context as _, anyhow};
 use kube::api::DynamicObject;
 use orlop_crds::{
@@ -34,6 +36,14 @@ macro_rules! kinds {
                     $(stringify!($kind) => serde_json::from_value(value).map(Self::$kind),)*
                     _ => return None,
                 })
+            }
+
+            /// `None` if this program does not know the kind.
+            pub(crate) fn plural(kind: &str) -> Option<Cow<'static, str>> {
+                match kind {
+                    $(stringify!($kind) => Some(<$kind as kube::Resource>::plural(&())),)*
+                    _ => None,
+                }
             }
 
             pub(crate) const fn kind(&self) -> &'static str {

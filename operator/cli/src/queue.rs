@@ -9,7 +9,6 @@ mod message;
 use std::{
     collections::BTreeMap,
     io::{IsTerminal as _, Write as _},
-    time::Duration,
 };
 
 use anyhow::{Context as _, anyhow, bail};
@@ -26,10 +25,6 @@ use crate::{
     cluster::Cluster,
     output,
 };
-
-/// Longest wait for one step of the API server or the broker. Both answer within a second unless they
-/// are overloaded.
-const STEP_TIMEOUT: Duration = Duration::from_secs(15);
 
 pub(crate) async fn run(verb: &Queue, connection: &Connection) -> Result<(), Failure> {
     let cluster = Cluster::connect(connection).await?;
@@ -211,22 +206,6 @@ async fn visit(
     }
     session.return_all().await?;
     Ok(handled)
-}
-
-/// Runs one step with a time limit. `what` completes "failed to".
-async fn step<T, E: Into<anyhow::Error>>(
-    what: &str,
-    step: impl Future<Output = Result<T, E>>,
-) -> anyhow::Result<T> {
-    match tokio::time::timeout(STEP_TIMEOUT, step).await {
-        Ok(result) => result
-            .map_err(Into::into)
-            .with_context(|| format!("failed to {what}")),
-        Err(_) => Err(anyhow!(
-            "failed to {what} within {} s",
-            STEP_TIMEOUT.as_secs()
-        )),
-    }
 }
 
 #[cfg(test)]

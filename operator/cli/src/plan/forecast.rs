@@ -1,6 +1,6 @@
 //! Makes the operator's passes over a copy of a namespace until nothing changes any more.
 //!
-//! Pods start, Jobs and checks succeed, gates are passed, and waits take no time.
+//! Pods start, Jobs and checks succeed, gates are passed, slots move, and waits take no time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,6 +19,7 @@ use orlop_plan::{
 };
 
 use super::{
+    cache_nodes,
     document::Operation,
     namespace::{self, Namespace},
 };
@@ -259,6 +260,9 @@ impl Forecast {
         }
         let checks = reconciler.sources(&observed).checks;
         observed.snapshots.checks = checks.map(|checks| passed(checks, now));
+        if let Some(Object::CacheTier(cache)) = objects.get(name) {
+            observed.snapshots.valkey = cache_nodes::expected(cache).map(|it| answered(it, now));
+        }
         self.requested.extend(unwatched);
         self.progress_of(name).missing = missing;
         observed
@@ -376,6 +380,10 @@ fn passed(checks: ChecksSource, now: Timestamp) -> Snapshot<CheckResults> {
     let value = CheckResults {
         counts: counts.collect(),
     };
+    answered(value, now)
+}
+
+fn answered<T>(value: T, now: Timestamp) -> Snapshot<T> {
     Snapshot {
         answer: Some(Answer { at: now, value }),
         failure: None,

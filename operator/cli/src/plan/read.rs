@@ -116,6 +116,7 @@ pub(super) fn settings(operators: &[Container], namespace: &str) -> Option<Setti
             valkey: image("VALKEY"),
             worker: image("WORKER"),
             api: image("API"),
+            cache: image("CACHE"),
         },
     })
 }

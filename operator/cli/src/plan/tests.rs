@@ -98,7 +98,36 @@ fn a_new_application_creates_every_component() {
         assert_eq!(component.warnings, [""; 0]);
     }
     let cache = component(&document, "harbour-chalkboard");
-    assert_eq!(cache.replicas, Some(Replicas { from: 0, to: 6 }));
+    assert_eq!(
+        cache.replicas,
+        Some(Replicas { from: 0, to: 8 }),
+        "6 nodes and 2 proxies"
+    );
+}
+
+#[test]
+fn a_smaller_cache_names_the_nodes_and_volumes_that_are_deleted() {
+    let cache = |shards: i32| {
+        let valkey = json!({"shards": shards, "replicasPerShard": 0});
+        alone(
+            "CacheTier",
+            &json!({"valkey": valkey, "deletion": "Delete"}),
+        )
+    };
+    let mut namespace = running(&cache(5));
+    let name = ObjectName::new(Kind::CacheTier, "alone");
+    let Some(Object::CacheTier(stored)) = namespace.objects.get_mut(&name) else {
+        panic!("the cache is missing");
+    };
+    let formation = json!({"phase": "Formed", "primaries": [0, 0, 0, 0, 0]});
+    stored.status.as_mut().unwrap().formation = serde_json::from_value(formation).unwrap();
+    let document = plan(&namespace, &cache(3));
+    let cache = component(&document, "alone");
+    assert_eq!(cache.replicas, Some(Replicas { from: 7, to: 5 }));
+    assert_eq!(
+        cache.data.destroyed,
+        ["data-alone-3-0-0", "data-alone-4-0-0"]
+    );
 }
 
 #[test]

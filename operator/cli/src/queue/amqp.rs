@@ -18,11 +18,11 @@ use tokio::{
     net::TcpListener,
 };
 
-use super::{broker::Broker, message::Message, step};
-use crate::cluster::Cluster;
+use super::{broker::Broker, message::Message};
+use crate::{cluster::Cluster, forward::step};
 
 /// Interval of heartbeats. The API server closes a connection on which nothing is sent for
-/// [`STEP_TIMEOUT`](super::STEP_TIMEOUT), for example while a user reads a question.
+/// [`STEP_TIMEOUT`](crate::forward::STEP_TIMEOUT), for example while a user reads a question.
 const HEARTBEAT_SECS: u16 = 10;
 
 /// A connection to a broker. Messages that are not removed return to their queue when it ends.

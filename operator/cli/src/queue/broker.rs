@@ -1,15 +1,13 @@
 //! Finds a broker and opens connections to it through the Kubernetes API.
 
 use anyhow::{Context as _, anyhow};
-use k8s_openapi::api::core::v1::{Pod, Secret};
-use kube::{Api, api::ListParams};
 use orlop_plan::labels;
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use super::step;
 use crate::{
     Failure,
     cluster::Cluster,
+    forward,
     object::{AnyObject, StoredObject},
 };
 
@@ -94,15 +92,7 @@ impl Broker {
 
     /// Returns the password of the administrator.
     pub(super) async fn password(&self, cluster: &Cluster) -> anyhow::Result<String> {
-        let name = auth_secret(&self.name);
-        let secrets: Api<Secret> = Api::namespaced(cluster.client(), cluster.namespace());
-        let what = format!("read the Secret {name}, which needs the permission to get it");
-        let secret = step(&what, secrets.get(&name)).await?;
-        let password = secret.data.and_then(|mut data| data.remove(ADMIN_PASSWORD));
-        let password =
-            password.with_context(|| format!("the Secret {name} has no key {ADMIN_PASSWORD}"))?;
-        String::from_utf8(password.0)
-            .with_context(|| format!("the key {ADMIN_PASSWORD} of the Secret {name} is not text"))
+        forward::secret(&auth_secret(&self.name), ADMIN_PASSWORD, cluster).await
     }
 
     /// Opens a connection to a port of a ready node.
@@ -111,32 +101,17 @@ impl Broker {
         port: u16,
         cluster: &Cluster,
     ) -> anyhow::Result<impl AsyncRead + AsyncWrite + Unpin + Send + use<>> {
-        let pods: Api<Pod> = Api::namespaced(cluster.client(), cluster.namespace());
         let (kind, name) = (labels::OWNER_KIND, labels::OWNER_NAME);
         let selector = format!("{kind}=BrokerTier,{name}={}", self.name);
-        let params = ListParams::default().labels(&selector);
-        let found = step("list the pods of the broker", pods.list(&params)).await?;
-        let ready = found.into_iter().find(is_ready);
-        let ready = ready.and_then(|pod| pod.metadata.name).with_context(|| {
+        let ready = forward::ready_pods(&selector, cluster).await?;
+        let ready = ready.first().with_context(|| {
             format!(
                 "no node of BrokerTier/{name} is ready: `orlop why {name}` says why",
                 name = self.name
             )
         })?;
-        let what = format!(
-            "connect to the pod {ready}, which needs the permissions to get and to create pods/portforward"
-        );
-        let mut forwarder = step(&what, pods.portforward(&ready, &[port])).await?;
-        forwarder
-            .take_stream(port)
-            .with_context(|| format!("the API server forwards no connection to port {port}"))
+        forward::connect(ready, port, cluster).await
     }
-}
-
-fn is_ready(pod: &Pod) -> bool {
-    let conditions = pod.status.as_ref().and_then(|it| it.conditions.as_ref());
-    let mut conditions = conditions.into_iter().flatten();
-    conditions.any(|condition| condition.type_ == "Ready" && condition.status == "True")
 }
 
 #[cfg(test)]

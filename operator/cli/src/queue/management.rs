@@ -13,8 +13,8 @@ use hyper_util::rt::TokioIo;
 use orlop_contract::queue::{ADMIN_USER, MANAGEMENT_PORT, VHOST};
 use serde::Deserialize;
 
-use super::{broker::Broker, step};
-use crate::cluster::Cluster;
+use super::broker::Broker;
+use crate::{cluster::Cluster, forward::step};
 
 /// Largest answer. A thousand queues need about half a megabyte.
 const ANSWER_MAX: usize = 8 << 20;

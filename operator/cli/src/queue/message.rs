@@ -15,8 +15,10 @@ use orlop_contract::queue::{
 };
 use serde::Serialize;
 
-use super::step;
-use crate::terminal::{controls_terminal, printable};
+use crate::{
+    forward::step,
+    terminal::{controls_terminal, printable},
+};
 
 /// Start of the names of the headers in which workers record attempts and failures.
 const WORKER_HEADERS: &str = "x-orlop-";

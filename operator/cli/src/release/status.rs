@@ -12,7 +12,7 @@ use serde::Serialize;
 use super::target::{self, ReleaseTarget};
 use crate::{
     Failure, args,
-    cluster::Cluster,
+    cluster::{Cluster, FAILED_READS_MAX, is_permanent},
     output,
     status::age,
     terminal::{Level, Style, printable},
@@ -20,8 +20,6 @@ use crate::{
 
 /// Pause between two reads of a watched release.
 const REFRESH: Duration = Duration::from_millis(500);
-/// Most failed reads in a row: half a minute, in which an API server can restart.
-const FAILED_READS_MAX: u32 = 60;
 
 pub(super) async fn run(args: &args::ReleaseStatus, cluster: &Cluster) -> Result<(), Failure> {
     let target = target::find(&args.target.name, cluster).await?;
@@ -103,15 +101,6 @@ async fn watch(mut target: ReleaseTarget, cluster: &Cluster) -> Result<(), Failu
 /// Returns the parts whose change is printed. Ages change all the time.
 fn watched(target: &ReleaseTarget) -> (&ReleaseRecord, bool, &str) {
     (&target.record, target.is_observed, &target.summary)
-}
-
-/// Whether another read fails as well: the object is gone, or the user may not read it.
-fn is_permanent(error: &anyhow::Error) -> bool {
-    match error.downcast_ref::<kube::Error>() {
-        Some(kube::Error::Api(status)) => (400..500).contains(&status.code) && status.code != 429,
-        Some(_) => false,
-        None => true,
-    }
 }
 
 /// Returns the result of the release. `None` until it has ended.

@@ -92,7 +92,7 @@ fn field(declared: &Value, reason: Option<Reason>) -> String {
         Some(Reason::OutOfMemory) => of_engine(".resources.limits.memory"),
         Some(Reason::VolumePending | Reason::DiskFull) => of_engine(".storage"),
         Some(Reason::MemoryFull) => of_engine(".memory"),
-        Some(Reason::TooFewZones) => of_engine(".shards"),
+        Some(Reason::TooFewZones | Reason::ResizeBlocked) => of_engine(".shards"),
         Some(Reason::ProbeFailing) => ".probes".to_owned(),
         Some(Reason::DependencyMissing | Reason::BindingMissing) => ".uses".to_owned(),
         Some(Reason::QueueMissing) => ".source.rabbitmq.queue".to_owned(),

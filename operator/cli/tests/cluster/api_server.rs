@@ -14,12 +14,15 @@ use std::{
 
 use axum::{
     Router,
-    body::Bytes,
+    body::to_bytes,
+    extract::Request,
     http::{HeaderMap, Method, StatusCode, Uri, header::CONTENT_TYPE},
     response::{IntoResponse as _, Response},
 };
 use serde_json::{Map, Value, json};
 use tokio::{net::TcpListener, runtime::Runtime};
+
+use crate::port_forward::{self, Pods};
 
 const COMMAND: &str = "release.orlop.dev/command";
 /// Field manager of `orlop`.
@@ -29,6 +32,9 @@ type Answer = (StatusCode, Value);
 
 /// A change of an object by another client.
 pub(crate) type Change = Box<dyn FnOnce(&mut Value) + Send>;
+
+/// Reaction of the operator to the present state of an object.
+pub(crate) type Reconcile = Box<dyn FnMut(&mut Value) + Send>;
 
 /// What the operator does with a command.
 pub(crate) enum Operator {
@@ -47,6 +53,9 @@ pub(crate) struct Cluster {
     pub(crate) after_reads: Option<(usize, Change)>,
     /// Field of the spec that the cluster's definition lacks.
     pub(crate) unknown_field: Option<&'static str>,
+    /// Runs before each read of a single object.
+    pub(crate) reconcile: Option<Reconcile>,
+    pub(crate) pods: Pods,
     writes: usize,
 }
 
@@ -64,12 +73,17 @@ impl Cluster {
             before_write: None,
             after_reads: None,
             unknown_field: None,
+            reconcile: None,
+            pods: Pods::new(),
             writes: 0,
         }
     }
 
     fn answer(&mut self, method: &Method, uri: &Uri, headers: &HeaderMap, body: &[u8]) -> Answer {
-        let path: Vec<_> = uri.path().trim_matches('/').split('/').collect();
+        let mut path: Vec<_> = uri.path().trim_matches('/').split('/').collect();
+        if path[0] == "api" {
+            path.insert(1, "");
+        }
         // /apis/GROUP/VERSION/namespaces/NAMESPACE/PLURAL[/NAME]
         match (method.as_str(), &path[..]) {
             ("GET", [_, _, _, _, "test", plural]) => (StatusCode::OK, self.list(plural, uri)),
@@ -112,6 +126,9 @@ impl Cluster {
         let Some(object) = self.objects.get_mut(&(plural.to_owned(), name.to_owned())) else {
             return refused(StatusCode::NOT_FOUND, "NotFound");
         };
+        if let Some(reconcile) = &mut self.reconcile {
+            reconcile(object);
+        }
         match self.after_reads.take() {
             Some((0, change)) => change(object),
             Some((reads, change)) => self.after_reads = Some((reads - 1, change)),
@@ -195,7 +212,11 @@ fn merge(target: &mut Value, patch: &Value) {
     match patch {
         Value::Object(fields) => {
             for (name, value) in fields {
-                merge(&mut target[name], value);
+                if let (Value::Null, Some(present)) = (value, target.as_object_mut()) {
+                    present.remove(name);
+                } else {
+                    merge(&mut target[name], value);
+                }
             }
         }
         other => *target = other.clone(),
@@ -237,9 +258,14 @@ impl ApiServer {
         let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0")).unwrap();
         let address = listener.local_addr().unwrap();
         let shared = Arc::clone(&cluster);
-        let answer = move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| async move {
+        let answer = move |request: Request| async move {
+            if request.uri().path().ends_with("/portforward") {
+                return port_forward::accept(request, &shared.lock().unwrap().pods);
+            }
+            let (head, body) = request.into_parts();
+            let body = to_bytes(body, usize::MAX).await.unwrap();
             let mut cluster = shared.lock().unwrap();
-            let (code, value) = cluster.answer(&method, &uri, &headers, &body);
+            let (code, value) = cluster.answer(&head.method, &head.uri, &head.headers, &body);
             let json = [("content-type", "application/json")];
             let reply: Response = (code, json, value.to_string()).into_response();
             reply
@@ -288,7 +314,7 @@ impl ApiServer {
         orlop.wait_with_output().unwrap()
     }
 
-    fn orlop(&self) -> Command {
+    pub(crate) fn orlop(&self) -> Command {
         let mut orlop = Command::new(env!("CARGO_BIN_EXE_orlop"));
         orlop.env("KUBECONFIG", &self.kubeconfig);
         // The server is on this machine.

@@ -7,6 +7,8 @@
 
 mod api_server;
 mod apply;
+mod cache;
+mod port_forward;
 mod release;
 
 use std::process::Output;

@@ -1,0 +1,71 @@
+//! Connects to pods through the Kubernetes API, and reads their credentials.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, anyhow};
+use k8s_openapi::api::core::v1::{Pod, Secret};
+use kube::{Api, api::ListParams};
+use tokio::io::{AsyncRead, AsyncWrite};
+
+use crate::cluster::Cluster;
+
+/// Longest wait for one step of the API server or of a pod. Both answer within a second unless they
+/// are overloaded.
+pub(crate) const STEP_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Returns the names of the ready pods with these labels.
+pub(crate) async fn ready_pods(selector: &str, cluster: &Cluster) -> anyhow::Result<Vec<String>> {
+    let pods: Api<Pod> = Api::namespaced(cluster.client(), cluster.namespace());
+    let params = ListParams::default().labels(selector);
+    let found = step("list the pods", pods.list(&params)).await?;
+    let ready = found.into_iter().filter(is_ready);
+    Ok(ready.filter_map(|pod| pod.metadata.name).collect())
+}
+
+pub(crate) async fn connect(
+    pod: &str,
+    port: u16,
+    cluster: &Cluster,
+) -> anyhow::Result<impl AsyncRead + AsyncWrite + Unpin + Send + use<>> {
+    let pods: Api<Pod> = Api::namespaced(cluster.client(), cluster.namespace());
+    let what = format!(
+        "connect to the pod {pod}, which needs the permissions to get and to create pods/portforward"
+    );
+    let mut forwarder = step(&what, pods.portforward(pod, &[port])).await?;
+    forwarder
+        .take_stream(port)
+        .with_context(|| format!("the API server forwards no connection to port {port}"))
+}
+
+/// Returns the text of one key of a Secret.
+pub(crate) async fn secret(name: &str, key: &str, cluster: &Cluster) -> anyhow::Result<String> {
+    let secrets: Api<Secret> = Api::namespaced(cluster.client(), cluster.namespace());
+    let what = format!("read the Secret {name}, which needs the permission to get it");
+    let secret = step(&what, secrets.get(name)).await?;
+    let value = secret.data.and_then(|mut data| data.remove(key));
+    let value = value.with_context(|| format!("the Secret {name} has no key {key}"))?;
+    String::from_utf8(value.0)
+        .with_context(|| format!("the key {key} of the Secret {name} is not text"))
+}
+
+/// Runs one step with a time limit. `what` completes "failed to".
+pub(crate) async fn step<T, E: Into<anyhow::Error>>(
+    what: &str,
+    step: impl Future<Output = Result<T, E>>,
+) -> anyhow::Result<T> {
+    match tokio::time::timeout(STEP_TIMEOUT, step).await {
+        Ok(result) => result
+            .map_err(Into::into)
+            .with_context(|| format!("failed to {what}")),
+        Err(_) => Err(anyhow!(
+            "failed to {what} within {} s",
+            STEP_TIMEOUT.as_secs()
+        )),
+    }
+}
+
+fn is_ready(pod: &Pod) -> bool {
+    let conditions = pod.status.as_ref().and_then(|it| it.conditions.as_ref());
+    let mut conditions = conditions.into_iter().flatten();
+    conditions.any(|condition| condition.type_ == "Ready" && condition.status == "True")
+}

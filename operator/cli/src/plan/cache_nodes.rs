@@ -1,0 +1,68 @@
+//! The answers that the nodes of a cache give once its slots and primaries have moved.
+
+use std::{collections::BTreeMap, net::Ipv4Addr};
+
+use orlop_crds::CacheTier;
+use orlop_plan::cache::{
+    CacheReading, Size,
+    moves::Moves,
+    reading::{Member, Node, NodeId, NodeView, Replication, State},
+    slots::SlotRange,
+};
+
+/// A complete cluster of the declared size. `None` for a cache that does not run yet.
+pub(super) fn expected(cache: &CacheTier) -> Option<CacheReading> {
+    cache.status.as_ref()?.formation.as_ref()?;
+    let (name, valkey) = (cache.metadata.name.as_ref()?, &cache.spec.valkey);
+    let size = Size {
+        shards: valkey.shards().try_into().ok()?,
+        replicas_per_shard: valkey.replicas_per_shard().try_into().ok()?,
+    };
+    let id = |shard: u16, index: u16| NodeId::parse(&format!("{shard:020x}{index:020x}"));
+    let member = |(shard, index): (u16, u16)| {
+        let slots = (index == 0).then(|| SlotRange::of_shard(shard, size.shards));
+        let member = Member {
+            address: Some(Ipv4Addr::from(u32::from(shard) << 16 | u32::from(index)).into()),
+            flags: [].into(),
+            primary: id(shard, 0).filter(|_| index > 0),
+            epoch: shard.into(),
+            connected: true,
+            slots: slots.into_iter().collect(),
+        };
+        Some((id(shard, index)?, member))
+    };
+    let members: BTreeMap<_, _> = size.positions().map(member).collect::<Option<_>>()?;
+    let node = |(shard, index): (u16, u16)| {
+        let id = id(shard, index)?;
+        let node = Node {
+            address: members.get(&id)?.address,
+            zone: None,
+            state: State::Up(Box::new(view(id, index == 0, members.clone()))),
+        };
+        Some((format!("{name}-{shard}-{index}-0"), node))
+    };
+    let nodes = size.positions().map(node).collect::<Option<_>>()?;
+    Some(CacheReading { nodes })
+}
+
+fn view(id: NodeId, is_primary: bool, members: BTreeMap<NodeId, Member>) -> NodeView {
+    let replica = Replication::Replica {
+        link_up: true,
+        outdated_keys: None,
+    };
+    NodeView {
+        id,
+        version: String::new(),
+        members,
+        serves: true,
+        stray_keys: 0,
+        writes_fail: false,
+        replication: if is_primary {
+            Replication::Primary
+        } else {
+            replica
+        },
+        moves: Moves::default(),
+        fill_percent: None,
+    }
+}
