@@ -1,4 +1,4 @@
-//! `cargo xtask bench NAME`: compares Orlop with other tools on the local Kubernetes.
+//! `cargo xtask bench NAME`: measures Orlop, mostly beside other tools.
 
 use std::ffi::OsString;
 use std::fs;
@@ -12,16 +12,16 @@ use crate::arguments::{Help, Verb, choose};
 use crate::cargo::{self, Profile};
 use crate::cluster::{Layout, packages};
 use crate::progress::{Progress, print_result};
-use crate::{command, generate, go, up, workspace};
+use crate::{cache, command, generate, go, soak, up, workspace};
 
 /// A hundred releases with each tool take about half an hour on two idle cores.
 const LIMIT: Duration = Duration::from_hours(3);
 
 pub(crate) const VERB: Verb = Verb {
     name: "bench",
-    about: "Compare Orlop with other tools in one run",
+    about: "Measure Orlop, or compare it with other tools in one run",
     help: Some(Help {
-        usage: "<NAME> [--publish] [-- OPTION...]",
+        usage: "<NAME> [--release] [--publish] [-- OPTION...]",
         arguments: &[
             (
                 "cache",
@@ -36,33 +36,33 @@ pub(crate) const VERB: Verb = Verb {
                 "Releases under load, beside a Deployment and Argo Rollouts",
             ),
             (
+                "reshard",
+                "A cache that is resized and restarted under load, in the running local Kubernetes",
+            ),
+            ("--release", "For reshard: install optimised images first"),
+            (
                 "--publish",
-                "Store the results in docs/benchmarks, from which `gen` writes the page",
+                "For edge and release: store the results in docs/benchmarks, from which `gen` writes the page",
             ),
             (
                 "OPTION...",
-                "Options of the benchmark, such as `--switches 10`",
+                "For edge and release: their options, such as `--switches 10`",
             ),
         ],
     }),
-    run: |mut parser| {
-        if parser.raw_args()?.as_slice() == ["cache"] {
-            return Ok(crate::cache::bench()?);
-        }
-        Ok(run(&parse(parser)?)?)
-    },
+    run: |parser| Ok(run(parse(parser)?)?),
 };
 
-/// A benchmark, and how the other tools are built. The result are arguments of the benchmark.
+/// A benchmark of `orlop-bench`, and how the other tools are built. The result are arguments of the benchmark.
 #[derive(Clone, Copy)]
-struct Benchmark {
+struct Comparison {
     name: &'static str,
     /// Programs that work during a measurement are optimised, because they share two cores.
     profile: Profile,
     build: fn(&Layout, Progress) -> anyhow::Result<Vec<OsString>>,
 }
 
-const EDGE: Benchmark = Benchmark {
+const EDGE: Comparison = Comparison {
     name: "edge",
     profile: Profile::ReleaseOf("orlop-fixture-revision"),
     build: |_, progress| {
@@ -71,7 +71,7 @@ const EDGE: Benchmark = Benchmark {
     },
 };
 
-const RELEASE: Benchmark = Benchmark {
+const RELEASE: Comparison = Comparison {
     name: "release",
     profile: Profile::Release,
     build: |layout, progress| {
@@ -85,44 +85,88 @@ const RELEASE: Benchmark = Benchmark {
     },
 };
 
-struct Args {
-    benchmark: Benchmark,
-    publish: bool,
-    options: Vec<OsString>,
+/// A name on the command line.
+#[derive(Clone, Copy)]
+enum Benchmark {
+    Cache,
+    Comparison(Comparison),
+    Reshard,
+}
+
+const BENCHMARKS: [(&str, Benchmark); 4] = [
+    ("cache", Benchmark::Cache),
+    (EDGE.name, Benchmark::Comparison(EDGE)),
+    (RELEASE.name, Benchmark::Comparison(RELEASE)),
+    ("reshard", Benchmark::Reshard),
+];
+
+/// A benchmark with the options that it takes.
+enum Args {
+    Cache,
+    Comparison {
+        comparison: Comparison,
+        publish: bool,
+        options: Vec<OsString>,
+    },
+    Reshard {
+        /// `None` keeps what is installed.
+        images: Option<Profile>,
+    },
 }
 
 fn parse(mut parser: Parser) -> Result<Args, Error> {
     let (mut benchmark, mut publish, mut options) = (None, false, Vec::new());
+    let mut images = None;
     while let Some(argument) = parser.next()? {
         match argument {
             Arg::Long("publish") => publish = true,
+            Arg::Long("release") => images = Some(Profile::Release),
             Arg::Value(name) if benchmark.is_none() => {
-                benchmark = Some(choose(
-                    &name,
-                    &[(EDGE.name, EDGE), (RELEASE.name, RELEASE)],
-                )?);
+                benchmark = Some(choose(&name, &BENCHMARKS)?);
             }
             Arg::Value(option) => options.push(option),
             other => return Err(other.unexpected()),
         }
     }
-    Ok(Args {
-        benchmark: benchmark.ok_or("missing argument <NAME>")?,
-        publish,
-        options,
-    })
+    match benchmark.ok_or("missing argument <NAME>")? {
+        Benchmark::Cache | Benchmark::Comparison(_) if images.is_some() => {
+            Err("only `reshard` takes --release".into())
+        }
+        Benchmark::Cache | Benchmark::Reshard if publish || !options.is_empty() => {
+            Err("only `edge` and `release` take --publish and further options".into())
+        }
+        Benchmark::Cache => Ok(Args::Cache),
+        Benchmark::Comparison(comparison) => Ok(Args::Comparison {
+            comparison,
+            publish,
+            options,
+        }),
+        Benchmark::Reshard => Ok(Args::Reshard { images }),
+    }
 }
 
-fn run(args: &Args) -> anyhow::Result<()> {
+fn run(args: Args) -> anyhow::Result<()> {
+    match args {
+        Args::Cache => cache::bench(),
+        Args::Comparison {
+            comparison,
+            publish,
+            options,
+        } => compare(comparison, publish, &options),
+        Args::Reshard { images } => soak::reshard(images),
+    }
+}
+
+fn compare(comparison: Comparison, publish: bool, options: &[OsString]) -> anyhow::Result<()> {
     const PROGRAM: &str = "orlop-bench";
     let root = workspace::root();
     let layout = Layout::of_this_checkout()?;
     let progress = Progress::new();
-    let Benchmark {
+    let Comparison {
         name,
         profile,
         build,
-    } = args.benchmark;
+    } = comparison;
     up::with_smallest_example(profile)?;
     let built = progress.step("compile the benchmark", || {
         cargo::build(&root, &[(PROGRAM, PROGRAM)], profile)
@@ -136,13 +180,13 @@ fn run(args: &Args) -> anyhow::Result<()> {
             .arg(&results)
             .arg(name)
             .args(tools)
-            .args(&args.options)
+            .args(options)
             .env("ORLOP_KUBECONFIG", layout.kubeconfig())
             .current_dir(&root),
         LIMIT,
     )?;
     print_result(&generate::table_of_benchmark(&results)?);
-    if args.publish {
+    if publish {
         let folder = root.join("docs/benchmarks");
         let published = folder.join(name).with_extension("json");
         fs::create_dir_all(&folder)?;
@@ -154,4 +198,34 @@ fn run(args: &Args) -> anyhow::Result<()> {
         ));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parsed(words: &[&str]) -> Result<Args, Error> {
+        parse(Parser::from_args(words))
+    }
+
+    #[test]
+    fn each_benchmark_takes_only_its_own_options() {
+        assert!(matches!(parsed(&["cache"]), Ok(Args::Cache)));
+        let installed = parsed(&["reshard"]);
+        assert!(matches!(installed, Ok(Args::Reshard { images: None })));
+        let optimised = parsed(&["reshard", "--release"]);
+        assert!(matches!(optimised, Ok(Args::Reshard { images: Some(_) })));
+        assert!(matches!(
+            parsed(&["edge", "--publish", "--", "--switches", "10"]),
+            Ok(Args::Comparison { publish: true, options, .. }) if options == ["--switches", "10"]
+        ));
+        for words in [
+            &["cache", "--publish"][..],
+            &["cache", "--release"],
+            &["edge", "--release"],
+            &["reshard", "--", "--switches"],
+        ] {
+            assert!(parsed(words).is_err(), "{words:?}");
+        }
+    }
 }

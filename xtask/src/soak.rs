@@ -12,7 +12,7 @@ use crate::stages::Stages;
 use crate::test::{
     Job, Needs, Pool, Programs, Report, disruptions_of_broker, with_kubeconfig, with_services,
 };
-use crate::{cache, delivery, released, up, workspace};
+use crate::{cache, cargo, delivery, released, up, workspace};
 
 /// For one test. The longest ones take some hours.
 const LIMIT: Duration = Duration::from_hours(12);
@@ -78,8 +78,8 @@ struct Soak {
     variables: &'static [(&'static str, &'static str)],
     /// Prepares the tests and returns further variables.
     prepare: Prepare,
-    /// Profile of the programs in images.
-    images: Profile,
+    /// Profile of the programs in images. `None` keeps what is installed.
+    images: Option<Profile>,
 }
 
 type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
@@ -106,7 +106,7 @@ const LIVE: Soak = Soak {
     tests: &[],
     variables: &[],
     prepare: |_, _| Ok(Vec::new()),
-    images: Profile::Dev,
+    images: Some(Profile::Dev),
 };
 
 const COMPLETE: Soak = Soak {
@@ -203,13 +203,14 @@ const SIMULATOR: Soak = Soak {
         "operator/plan/worker_pool::",
     ],
     variables: &[("ORLOP_SIM_SEEDS", "100000")],
+    images: None,
     ..LIVE
 };
 
 const SPEED: Soak = Soak {
     tests: &["alone::many_applications::"],
     variables: &[("ORLOP_PASS_MILLIS_MAX", "5")],
-    images: Profile::Release,
+    images: Some(Profile::Release),
     ..LIVE
 };
 
@@ -219,6 +220,23 @@ const UPGRADE: Soak = Soak {
     ..LIVE
 };
 
+/// Runs the tests of `bench reshard`, after an installation if `images` has a profile.
+pub(crate) fn reshard(images: Option<Profile>) -> Result<()> {
+    run(&Soak {
+        tests: &["alone::resharding::"],
+        // The operator that is killed runs on this machine, beside the unoptimised tests.
+        prepare: |_, progress| {
+            let operator = [("orlop-controller", "orlop-operator")];
+            progress.step("compile the operator", || {
+                cargo::build(&workspace::root(), &operator, Profile::Dev)
+            })?;
+            Ok(Vec::new())
+        },
+        images,
+        ..LIVE
+    })
+}
+
 fn run(soak: &Soak) -> Result<()> {
     let root = workspace::root();
     let pool = Pool::new(root.join("target/soak"));
@@ -227,8 +245,8 @@ fn run(soak: &Soak) -> Result<()> {
         let programs = pool.progress.step("compile the tests", || {
             Programs::build(&root, soak.needs == Needs::Nothing)
         })?;
-        if soak.needs != Needs::Nothing {
-            up::with_smallest_example(soak.images)?;
+        if let Some(profile) = soak.images {
+            up::with_smallest_example(profile)?;
         }
         jobs(soak, &programs, pool.progress)
     });

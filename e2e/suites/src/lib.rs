@@ -14,8 +14,9 @@
 //!
 //! A test with a long form reads its numbers from environment variables ([`soak_value`]).
 
+mod address;
 mod audit;
-mod cache_client;
+mod cache;
 mod cluster;
 mod diagnostics;
 mod eventually;
@@ -45,8 +46,9 @@ use std::{
 
 use anyhow::{Context as _, Result};
 
+pub use address::{free_address, free_address_at};
 pub use audit::{AuditLog, Write};
-pub use cache_client::CacheClient;
+pub use cache::{Cache, ClusterClient, Keys, ProxyClient, WriteRate, Writes};
 pub use cluster::{Cluster, ZoneFault, built};
 pub use eventually::{WAIT_MAX, eventually, observe_for};
 pub use http::{Response, get, send};

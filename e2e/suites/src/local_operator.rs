@@ -4,7 +4,7 @@
 
 use std::{
     io::Write as _,
-    net::{Ipv4Addr, SocketAddr, TcpListener},
+    net::SocketAddr,
     os::unix::fs::OpenOptionsExt as _,
     path::{Path, PathBuf},
     process::Stdio,
@@ -25,7 +25,7 @@ use tokio::{
 };
 
 use crate::{
-    Cluster, OPERATOR_NAMESPACE, Operator, WAIT_MAX, built, eventually,
+    Cluster, OPERATOR_NAMESPACE, Operator, WAIT_MAX, built, eventually, free_address,
     operator::{PODS, ensure_leads, metrics},
 };
 
@@ -175,11 +175,6 @@ async fn no_pod_is_left(cluster: &Cluster) -> Result<()> {
 
 fn deployments(cluster: &Cluster) -> Api<Deployment> {
     Api::namespaced(cluster.client(), OPERATOR_NAMESPACE)
-}
-
-fn free_address() -> Result<SocketAddr> {
-    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-    Ok(listener.local_addr()?)
 }
 
 /// Writes a kubeconfig with a token of a service account.

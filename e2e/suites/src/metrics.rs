@@ -32,8 +32,14 @@ impl Metrics {
     /// Sum over the label sets of a counter or gauge that name this namespace.
     #[must_use]
     pub fn sum_in(&self, name: &str, namespace: &str) -> f64 {
+        self.sum_with(name, "namespace", namespace)
+    }
+
+    /// Sum over the label sets of a counter or gauge in which the label `key` has this value.
+    #[must_use]
+    pub fn sum_with(&self, name: &str, key: &str, wanted: &str) -> f64 {
         let samples = self.samples(name);
-        let samples = samples.filter(|(labels, _)| label(labels, "namespace") == Some(namespace));
+        let samples = samples.filter(|(labels, _)| label(labels, key) == Some(wanted));
         samples.map(|(_, value)| value).sum()
     }
 

@@ -5,5 +5,6 @@ mod killed_operator;
 mod lost_zone;
 mod many_applications;
 mod monitoring;
+mod resharding;
 mod unreachable_api_server;
 mod upgrade;

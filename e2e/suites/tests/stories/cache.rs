@@ -8,12 +8,9 @@ use std::{
 use anyhow::{Context as _, Result, ensure};
 use futures::future::try_join_all;
 use k8s_openapi::api::core::v1::Pod;
-use kube::{
-    ResourceExt as _,
-    api::{DeleteParams, ListParams},
-};
+use kube::{ResourceExt as _, api::DeleteParams};
 use orlop_suites::{
-    CacheClient, TestNamespace, WAIT_MAX, eventually, figure, figure_seconds, fixture,
+    Cache, ClusterClient, ProxyClient, WAIT_MAX, eventually, figure, figure_seconds, fixture,
     in_namespace, process,
 };
 use serde_json::Value;
@@ -39,31 +36,37 @@ const WRITES_MIN: usize = 500;
 /// Name in the fixture.
 const CACHE: &str = "cache";
 const NODES: usize = 6;
-/// Three Secrets, a ConfigMap, two Services, a PodDisruptionBudget and a StatefulSet for each node.
-const OBJECTS: usize = 7 + NODES;
+/// A Deployment and a PodDisruptionBudget.
+const OBJECTS_OF_PROXY: usize = 2;
+/// Three Secrets, a ConfigMap, two Services, a PodDisruptionBudget, a StatefulSet for each node,
+/// and the proxy.
+const OBJECTS: usize = 7 + NODES + OBJECTS_OF_PROXY;
 
 #[tokio::test]
 async fn deleted_objects_of_a_cache_are_created_again_and_keys_are_kept() -> Result<()> {
     in_namespace("cache", async |namespace| {
         let tier = DataTier::start(namespace, fixture("cache")?).await?;
+        let cache = Cache::of(namespace, CACHE);
         every_shard_is_in_two_zones(&tier).await?;
 
         let password = tier.secret("binding", "password").await?;
-        let mut client = CacheClient::connect(namespace, CACHE, &password, READ_TIMEOUT).await?;
+        let mut client = ClusterClient::connect(&cache, &password, READ_TIMEOUT).await?;
         for number in 0..100 {
             client.set(number).await?;
         }
+        let through_proxy = ProxyClient::of(&cache).await?.fill("plain", 100).await?;
         tier.recreates_deleted_objects(OBJECTS).await?;
 
         tier.delete().await?;
         tier.create().await?;
         let after = tier.secret("binding", "password").await?;
         ensure!(after == password, "users have another password");
-        let mut client = CacheClient::connect(namespace, CACHE, &password, READ_TIMEOUT).await?;
+        let mut client = ClusterClient::connect(&cache, &password, READ_TIMEOUT).await?;
         for number in 0..100 {
             ensure!(client.has(number).await?, "key {number} is lost");
         }
-        Ok(())
+        let proxy = ProxyClient::of(&cache).await?;
+        proxy.ensure_kept(&through_proxy).await
     })
     .await
 }
@@ -72,12 +75,14 @@ async fn deleted_objects_of_a_cache_are_created_again_and_keys_are_kept() -> Res
 async fn a_cache_recovers_with_its_keys_after_all_nodes_were_killed_and_deleted() -> Result<()> {
     in_namespace("cache-nodes", async |namespace| {
         let tier = DataTier::start(namespace, fixture("cache")?).await?;
+        let cache = Cache::of(namespace, CACHE);
         let password = tier.secret("binding", "password").await?;
 
-        let writer = Writer::start(namespace, &password);
+        let through_proxy = ProxyClient::of(&cache).await?.fill("plain", 100).await?;
+        let writer = Writer::start(&cache, &password);
         writer.has_written(WRITES_MIN).await?;
         let pods = namespace.api::<Pod>();
-        let nodes = pods.list(&ListParams::default()).await?.items;
+        let nodes = cache.node_pods().await?;
         ensure!(nodes.len() == NODES, "the cache has {} pods", nodes.len());
         let before = uids(&nodes);
         let killed = Instant::now();
@@ -86,7 +91,7 @@ async fn a_cache_recovers_with_its_keys_after_all_nodes_were_killed_and_deleted(
         try_join_all(before.keys().map(|name| pods.delete(name, &at_once))).await?;
         // The status still describes the killed nodes for a moment.
         eventually(WAIT_MAX, "all pods are new and ready", async || {
-            let mut now = pods.list(&ListParams::default()).await?.items;
+            let mut now = cache.node_pods().await?;
             now.retain(is_ready);
             let now = uids(&now);
             let new = now
@@ -100,7 +105,7 @@ async fn a_cache_recovers_with_its_keys_after_all_nodes_were_killed_and_deleted(
         figure_seconds("cache.all-nodes-killed.ready", killed.elapsed());
 
         let acknowledged = writer.stop().await?;
-        let mut client = CacheClient::connect(namespace, CACHE, &password, READ_TIMEOUT).await?;
+        let mut client = ClusterClient::connect(&cache, &password, READ_TIMEOUT).await?;
         let (mut checked, mut lost) = (0, Vec::new());
         for (number, at) in acknowledged {
             if at + DURABLE_AFTER < killed {
@@ -113,7 +118,13 @@ async fn a_cache_recovers_with_its_keys_after_all_nodes_were_killed_and_deleted(
         figure("cache.all-nodes-killed.writes", checked, "keys");
         let number = lost.len();
         ensure!(lost.is_empty(), "{number} of {checked} are lost: {lost:?}");
-        Ok(())
+
+        // The proxy must find the new addresses of the nodes.
+        let proxy = ProxyClient::of(&cache).await?;
+        eventually(WAIT_MAX, "the proxy returns all keys", async || {
+            proxy.ensure_kept(&through_proxy).await
+        })
+        .await
     })
     .await
 }
@@ -164,10 +175,10 @@ struct Writer {
 }
 
 impl Writer {
-    fn start(namespace: &TestNamespace, password: &str) -> Self {
+    fn start(cache: &Cache, password: &str) -> Self {
         let (stop, stopped) = watch::channel(false);
         let (count, written) = watch::channel(0);
-        let (namespace, password) = (namespace.clone(), password.to_owned());
+        let (cache, password) = (cache.clone(), password.to_owned());
         let task = tokio::spawn(async move {
             let mut acknowledged = Vec::new();
             let mut client = None;
@@ -178,7 +189,7 @@ impl Writer {
                     break;
                 }
                 if client.is_none() {
-                    let new = CacheClient::connect(&namespace, CACHE, &password, WRITE_TIMEOUT);
+                    let new = ClusterClient::connect(&cache, &password, WRITE_TIMEOUT);
                     client = new.await.ok();
                 }
                 let Some(open) = client.as_mut() else {

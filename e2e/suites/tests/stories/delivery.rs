@@ -13,7 +13,7 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::{ResourceExt as _, api::ListParams};
 use orlop_suites::{TestNamespace, repository};
 
-use crate::tools::{Scratch, free_address, prepared};
+use crate::tools::{Scratch, prepared};
 
 /// UIDs of the claims that are not being deleted.
 async fn volume_claims(namespace: &TestNamespace) -> Result<BTreeSet<String>> {

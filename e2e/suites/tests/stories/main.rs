@@ -5,6 +5,7 @@ mod application_jobs;
 mod at_rest;
 mod broker;
 mod cache;
+mod cache_changes;
 mod causes;
 mod data_tier;
 mod database;

@@ -2,7 +2,6 @@
 
 use std::{
     env, fs,
-    net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener},
     path::{Path, PathBuf},
 };
 
@@ -13,16 +12,6 @@ use tokio::process::Command;
 pub(crate) fn prepared(variable: &str) -> Result<PathBuf> {
     let path = env::var_os(variable).map(PathBuf::from);
     path.with_context(|| format!("{variable} is not set; run this test by `cargo xtask`"))
-}
-
-/// A free port on the loopback interface.
-pub(crate) fn free_address() -> Result<SocketAddr> {
-    free_address_at(Ipv4Addr::LOCALHOST.into())
-}
-
-/// A free port at an address of this machine.
-pub(crate) fn free_address_at(address: IpAddr) -> Result<SocketAddr> {
-    Ok(TcpListener::bind((address, 0))?.local_addr()?)
 }
 
 /// A folder for one test. It is removed when the value is dropped.

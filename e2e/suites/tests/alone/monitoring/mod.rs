@@ -19,9 +19,9 @@ use k8s_openapi::api::core::v1::{Pod, ResourceQuota};
 use kube::api::{DeleteParams, ListParams};
 use orlop_crds::{AppService, release::Verb};
 use orlop_suites::{
-    Cluster, Load, OPERATOR_NAMESPACE, Operator, ReleaseTarget, RequestStream, Shop, TestNamespace,
-    WAIT_MAX, document, eventually, figure, fixture, in_namespace, observe_for, process::Paused,
-    with,
+    Cache, Cluster, Load, OPERATOR_NAMESPACE, Operator, ReleaseTarget, RequestStream, Shop,
+    TestNamespace, WAIT_MAX, document, eventually, figure, fixture, in_namespace, observe_for,
+    process::Paused, with,
 };
 use serde_json::{Value, json};
 use tokio::process::Command;
@@ -80,6 +80,10 @@ async fn alerts_fire_while_a_component_does_not_respond() -> Result<()> {
             ("page", faults::SERVICE),
         ] {
             let pause = async {
+                if component == "cache" {
+                    // Only the nodes stop. A stopped proxy would also be a target that is down.
+                    return Paused::all(&Cache::of(namespace, "shop-cache").node_pods().await?);
+                }
                 let label = format!("app.kubernetes.io/name={component}");
                 let pods = namespace.api::<Pod>();
                 let pods = pods.list(&ListParams::default().labels(&label)).await?;

@@ -3,14 +3,14 @@
 use std::{
     collections::BTreeMap,
     fs,
-    net::{Ipv4Addr, SocketAddr, TcpListener},
+    net::SocketAddr,
     path::{Path, PathBuf},
     time::Duration,
 };
 
 use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
-use orlop_suites::{TestNamespace, WAIT_MAX, eventually, get};
+use orlop_suites::{TestNamespace, WAIT_MAX, eventually, free_address, get};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use tokio::{
@@ -64,7 +64,7 @@ impl Prometheus {
             "scrape_configs": chart.scrape_configs()?,
         });
         fs::write(directory.join("prometheus.json"), config.to_string())?;
-        let address = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
+        let address = free_address()?;
         let process = Command::new("prometheus")
             .current_dir(&directory)
             .args(["--config.file=prometheus.json", "--storage.tsdb.path=data"])

@@ -10,13 +10,14 @@ use std::{
 
 use anyhow::{Context as _, Result, ensure};
 use futures::future::join;
-use k8s_openapi::api::core::v1::{Pod, Secret};
+use k8s_openapi::api::core::v1::Pod;
 use kube::{ResourceExt as _, api::ListParams};
 use orlop_suites::{
-    CacheClient, Cluster, JobQueue, Load, OPERATOR_NAMESPACE, Operator, RequestStream, Shop,
-    TestNamespace, Visits, WAIT_MAX, document, figure_seconds, fixture, in_namespace, observe_for,
-    ready_object,
+    Cache, Cluster, ClusterClient, JobQueue, Load, OPERATOR_NAMESPACE, Operator, ProxyClient,
+    RequestStream, Shop, TestNamespace, Visits, WAIT_MAX, document, figure_seconds, fixture,
+    in_namespace, observe_for, ready_object, with,
 };
+use serde_json::{Value, json};
 use tokio::time::Instant;
 
 /// Chart of the released version in a checkout of its sources.
@@ -36,6 +37,8 @@ const JOBS: usize = 1000;
 const KEYS: u64 = 100;
 const CACHE: &str = "shop-cache";
 const CACHE_TIMEOUT: Duration = Duration::from_secs(20);
+/// Limit of the cache's growth, for which its old nodes may restart one by one.
+const GROWN_WITHIN: Duration = Duration::from_mins(10);
 
 /// Commands of the released `orlop` that succeed for a shop that is ready. FILE is its manifest.
 /// `--help` checks the other arguments and does nothing else.
@@ -114,8 +117,39 @@ async fn upgrade(namespace: &TestNamespace, released: &Version, current: &Versio
         now == containers,
         "containers of data services were restarted: {containers:#?} are now {now:#?}"
     );
+    let proxy = Cache::of(namespace, CACHE).proxy_deployment().await?;
+    ensure!(
+        proxy.is_none(),
+        "the upgrade has added a proxy to the cache"
+    );
     manifests_still_work(namespace, released).await?;
-    commands_still_work(namespace, released).await
+    commands_still_work(namespace, released).await?;
+    Box::pin(the_cache_gets_a_proxy_and_grows(namespace, manifest)).await
+}
+
+async fn the_cache_gets_a_proxy_and_grows(namespace: &TestNamespace, shop: Value) -> Result<()> {
+    let cache = Cache::of(namespace, CACHE);
+    let nodes = cache.node_uids().await?;
+    let shop = with(shop, "/spec/caches/0/proxy", json!({}))?;
+    namespace.start(&shop).await?;
+    let proxy = ProxyClient::of(&cache).await?;
+    cache.reaches(3, 1, WAIT_MAX).await?;
+    let now = cache.node_uids().await?;
+    ensure!(
+        now == nodes,
+        "the proxy has restarted nodes: {nodes:#?} are now {now:#?}"
+    );
+
+    let shop = with(shop, "/spec/caches/0/valkey/shards", json!(5))?;
+    let growth = async {
+        namespace.apply(&shop).await?;
+        cache.reaches(5, 1, GROWN_WITHIN).await
+    };
+    proxy
+        .loses_no_write_during("upgrade.cache-growth", growth)
+        .await?;
+    ready_object(namespace, &shop, WAIT_MAX).await?;
+    no_key_is_lost(namespace).await.context("after the growth")
 }
 
 async fn nothing_is_lost(
@@ -126,12 +160,17 @@ async fn nothing_is_lost(
 ) -> Result<()> {
     visits.print("upgrade");
     shop.has_everything(visits).await?;
+    no_key_is_lost(namespace).await?;
+    let left = jobs.count("messages_ready").await?;
+    ensure!(left == JOBS, "{left} of {JOBS} jobs are in the queue");
+    Ok(())
+}
+
+async fn no_key_is_lost(namespace: &TestNamespace) -> Result<()> {
     let mut keys = cache(namespace).await?;
     for key in 0..KEYS {
         ensure!(keys.has(key).await?, "key {key} is lost");
     }
-    let left = jobs.count("messages_ready").await?;
-    ensure!(left == JOBS, "{left} of {JOBS} jobs are in the queue");
     Ok(())
 }
 
@@ -182,13 +221,10 @@ async fn data_containers(namespace: &TestNamespace) -> Result<BTreeMap<String, S
     pods.into_iter().map(container).collect()
 }
 
-async fn cache(namespace: &TestNamespace) -> Result<CacheClient> {
-    let secrets = namespace.api::<Secret>();
-    let binding = secrets.get(&format!("{CACHE}-binding")).await?;
-    let password = binding.data.and_then(|mut data| data.remove("password"));
-    let password = password.context("the binding has no password")?;
-    let password = String::from_utf8(password.0)?;
-    CacheClient::connect(namespace, CACHE, &password, CACHE_TIMEOUT).await
+/// A client that needs no proxy, as the released version has none.
+async fn cache(namespace: &TestNamespace) -> Result<ClusterClient> {
+    let cache = Cache::of(namespace, CACHE);
+    ClusterClient::connect(&cache, &cache.password().await?, CACHE_TIMEOUT).await
 }
 
 /// A version of the chart, with its images in the cluster.

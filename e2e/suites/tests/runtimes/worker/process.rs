@@ -1,12 +1,6 @@
 //! The worker as a process.
 
-use std::{
-    env, fs,
-    net::{SocketAddr, TcpListener},
-    path::PathBuf,
-    process::Stdio,
-    time::Duration,
-};
+use std::{env, fs, net::SocketAddr, path::PathBuf, process::Stdio, time::Duration};
 
 use anyhow::{Context as _, Result, ensure};
 use lapin::uri::AMQPUri;
@@ -17,7 +11,7 @@ use orlop_contract::{
         WorkerConfig, WorkerStats,
     },
 };
-use orlop_suites::{built, eventually, get};
+use orlop_suites::{built, eventually, free_address, get};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::{
     process::{Child, Command},
@@ -154,8 +148,4 @@ fn configuration(
         },
         drain_millis: DRAIN.into(),
     })
-}
-
-fn free_address() -> Result<SocketAddr> {
-    Ok(TcpListener::bind(("127.0.0.1", 0))?.local_addr()?)
 }

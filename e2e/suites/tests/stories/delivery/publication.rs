@@ -3,11 +3,11 @@
 use std::{env, fs, net::SocketAddr, process::Stdio, time::Duration};
 
 use anyhow::{Context as _, Result, ensure};
-use orlop_suites::{Cluster, WAIT_MAX, document, eventually, get};
+use orlop_suites::{Cluster, WAIT_MAX, document, eventually, free_address, get};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use super::{Scratch, free_address, repository};
+use super::{Scratch, repository};
 
 /// All layers are compressed, which takes a minute on an idle machine.
 const SCRIPT_WITHIN: Duration = Duration::from_mins(20);

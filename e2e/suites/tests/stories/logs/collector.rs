@@ -12,12 +12,14 @@ use axum::Router;
 use http::{HeaderMap, StatusCode, header::AUTHORIZATION};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, ResourceExt as _};
-use orlop_suites::{OPERATOR_NAMESPACE, TestNamespace, WAIT_MAX, eventually, repository};
+use orlop_suites::{
+    OPERATOR_NAMESPACE, TestNamespace, WAIT_MAX, eventually, free_address_at, repository,
+};
 use serde_json::{Value, json};
 use tokio::process::Child;
 
 use super::opensearch::OpenSearch;
-use crate::tools::{Scratch, free_address_at, prepared};
+use crate::tools::{Scratch, prepared};
 
 const CREDENTIALS: &str = "ApiKey a2V5";
 

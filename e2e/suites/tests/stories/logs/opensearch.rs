@@ -4,11 +4,11 @@ use std::{fmt::Debug, fs, net::SocketAddr, ops::RangeBounds, os::unix::fs::chown
 
 use anyhow::{Context as _, Result, ensure};
 use http::Request;
-use orlop_suites::{TestNamespace, WAIT_MAX, eventually, get, send};
+use orlop_suites::{TestNamespace, WAIT_MAX, eventually, free_address, free_address_at, get, send};
 use serde_json::{Value, json};
 use tokio::process::Child;
 
-use crate::tools::{Scratch, free_address, free_address_at, prepared};
+use crate::tools::{Scratch, prepared};
 
 /// OpenSearch does not run as root.
 const NOBODY: u32 = 65_534;

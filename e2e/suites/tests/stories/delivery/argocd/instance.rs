@@ -7,11 +7,11 @@ use kube::{
     Api,
     api::{DynamicObject, Patch, PatchParams},
 };
-use orlop_suites::{TestNamespace, WAIT_MAX, document, eventually};
+use orlop_suites::{TestNamespace, WAIT_MAX, document, eventually, free_address};
 use serde_json::{Value, json};
 use tokio::process::{Child, Command};
 
-use crate::delivery::{Scratch, free_address, prepared, repository};
+use crate::delivery::{Scratch, prepared, repository};
 
 const INTEGRATION: &str = "integrations/argocd";
 /// Variable with the folder of Argo CD's module.

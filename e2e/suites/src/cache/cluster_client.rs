@@ -1,37 +1,29 @@
-//! A client of a cache.
+//! A client that speaks to the nodes of a cache, without its proxy.
 
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use k8s_openapi::api::core::v1::Pod;
-use kube::api::ListParams;
 use redis::{cluster::ClusterClientBuilder, cluster_async::ClusterConnection};
 
-use crate::TestNamespace;
-
-/// User in the binding.
-const USER: &str = "app";
+use super::{Cache, USER};
 
 /// Connection to all nodes of a CacheTier.
-pub struct CacheClient(ClusterConnection);
+pub struct ClusterClient(ClusterConnection);
 
-impl CacheClient {
+impl ClusterClient {
     /// Connects to the present addresses of the pods.
     ///
     /// # Errors
     /// When no node responds within `timeout`, which is also the limit of each later command.
-    pub async fn connect(
-        namespace: &TestNamespace,
-        cache: &str,
-        password: &str,
-        timeout: Duration,
-    ) -> Result<Self> {
-        let labels = format!("orlop.dev/owner-kind=CacheTier,orlop.dev/owner-name={cache}");
-        let pods = namespace.api::<Pod>();
-        let pods = pods.list(&ListParams::default().labels(&labels)).await?;
-        let addresses = pods.items.into_iter().filter_map(|pod| pod.status?.pod_ip);
+    pub async fn connect(cache: &Cache, password: &str, timeout: Duration) -> Result<Self> {
+        let pods = cache.node_pods().await?.into_iter();
+        let addresses = pods.filter_map(|pod| pod.status?.pod_ip);
         let nodes: Vec<_> = addresses.map(|ip| format!("redis://{ip}:6379")).collect();
-        ensure!(!nodes.is_empty(), "no node of {cache} has an address");
+        ensure!(
+            !nodes.is_empty(),
+            "no node of {} has an address",
+            cache.name
+        );
         let client = ClusterClientBuilder::new(nodes)
             .username(USER)
             .password(password)
@@ -47,8 +39,14 @@ impl CacheClient {
     /// # Errors
     /// When the cache does not acknowledge it.
     pub async fn set(&mut self, number: u64) -> Result<()> {
+        self.set_text(&key(number), &number.to_string()).await
+    }
+
+    /// # Errors
+    /// When the cache does not acknowledge it.
+    pub async fn set_text(&mut self, key: &str, text: &str) -> Result<()> {
         let mut command = redis::cmd("SET");
-        command.arg(key(number)).arg(number);
+        command.arg(key).arg(text);
         Ok(command.query_async(&mut self.0).await?)
     }
 
