@@ -210,7 +210,8 @@ pub(super) fn objects(cache: &ValidatedCache, password: &str) -> Vec<Object> {
         ..Deployment::default()
     };
     let budget = (proxy.replicas > 1).then(|| PodDisruptionBudget {
-        metadata: cache.tier.metadata(name(cache)),
+        // A service can have the name of the Deployment, and its budget has the service's name.
+        metadata: cache.tier.metadata(format!("{}.{ROLE}", cache.tier.name)),
         spec: Some(pods::one_by_one(label_selector_of(selector))),
         ..PodDisruptionBudget::default()
     });
