@@ -10,7 +10,8 @@ use crate::cluster::{Layout, packages};
 use crate::progress::Progress;
 use crate::stages::Stages;
 use crate::test::{
-    Job, Needs, Pool, Programs, Report, disruptions_of_broker, with_kubeconfig, with_services,
+    Job, Needs, Pool, Priority, Programs, Report, disruptions_of_broker, with_kubeconfig,
+    with_services,
 };
 use crate::{cache, cargo, delivery, released, up, workspace};
 
@@ -78,6 +79,8 @@ struct Soak {
     variables: &'static [(&'static str, &'static str)],
     /// Prepares the tests and returns further variables.
     prepare: Prepare,
+    /// Applies to tests with the local Kubernetes.
+    priority: Priority,
     /// Profile of the programs in images. `None` keeps what is installed.
     images: Option<Profile>,
 }
@@ -102,6 +105,7 @@ const SOAKS: [(&str, Run); 12] = [
 ];
 
 const LIVE: Soak = Soak {
+    priority: Priority::Shared,
     needs: Needs::Cluster,
     tests: &[],
     variables: &[],
@@ -233,6 +237,7 @@ pub(crate) fn reshard(images: Option<Profile>) -> Result<()> {
             Ok(Vec::new())
         },
         images,
+        priority: Priority::Highest,
         ..LIVE
     })
 }
@@ -254,7 +259,9 @@ fn run(soak: &Soak) -> Result<()> {
         report.tests(&mut stages, "tests", || match soak.needs {
             Needs::Nothing => pool.run(jobs, 1),
             Needs::Services => with_services(jobs, |jobs| pool.run(jobs, 1)),
-            Needs::Cluster | Needs::WholeCluster => pool.run(with_kubeconfig(jobs)?, 1),
+            Needs::Cluster | Needs::WholeCluster => {
+                pool.run_with(soak.priority, with_kubeconfig(jobs)?, 1)
+            }
         });
     }
     report.finish(&stages)

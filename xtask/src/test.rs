@@ -19,7 +19,7 @@ use lexopt::{Arg, Error, Parser};
 use self::durations::Durations;
 use self::pool::Outcome;
 pub(crate) use self::pool::{Job, Pool};
-use self::priority::Priority;
+pub(crate) use self::priority::Priority;
 use self::programs::only_computes;
 pub(crate) use self::programs::{Needs, Programs};
 pub(crate) use self::report::Report;

@@ -143,7 +143,7 @@ impl Pool {
     }
 
     /// As [`Self::run`]. The limit of a job is the time on the clock, with any priority.
-    pub(super) fn run_with(
+    pub(crate) fn run_with(
         &self,
         priority: Priority,
         jobs: Vec<Job>,

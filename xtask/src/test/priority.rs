@@ -13,13 +13,17 @@ use std::process::Command;
 const SUPERVISE: &str = r#"trap 'kill -KILL 0' TERM; env --default-signal=INT,QUIT "$@" & wait $!"#;
 /// A kernel without autogroups has no such file.
 const LOWER_SESSION: &str = "[ ! -e /proc/self/autogroup ] || echo 19 > /proc/self/autogroup";
+const RAISE_SESSION: &str = "[ ! -e /proc/self/autogroup ] || echo -10 > /proc/self/autogroup";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Priority {
+pub(crate) enum Priority {
     /// The test waits until the machine has capacity, and has one share together with all such tests.
     Shared,
     /// The test starts at once and has a share of its own. For tests with timers on a busy machine.
     Reserved,
+    /// The test starts at once and has nine shares. For a load generator, whose own waits for a core
+    /// would count as those of the server.
+    Highest,
     /// The test starts at once and gets the time that no other process wants.
     Lowest,
 }
@@ -30,6 +34,7 @@ impl Priority {
         match self {
             Self::Shared => Command::new(program),
             Self::Reserved => in_own_session(SUPERVISE, &[], program),
+            Self::Highest => in_own_session(&format!("{RAISE_SESSION}; {SUPERVISE}"), &[], program),
             // With the policy `idle` the test is interrupted at once. With a nice value its time is
             // listed separately in `/proc/stat`.
             Self::Lowest => in_own_session(

@@ -131,6 +131,7 @@ impl Reconcile for CacheTier {
             cache,
             observed,
             is_pending: !writes.list.is_empty() || has_more_nodes,
+            has_outdated_pods: !shape.restarts.outdated.is_empty(),
             step: reading.zip(step),
             now,
         };

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use orlop_crds::{
-    BindingReference, CacheTierStatus, Reason, RootCause,
+    BindingReference, CacheTierStatus, CommonStatus as _, ConditionType, Reason, RootCause,
     cache_tier::{CacheFormation, CacheNode, CacheRole, EffectiveCache, FormationPhase},
 };
 
@@ -29,6 +29,8 @@ pub(super) struct View<'a> {
     pub(super) observed: &'a Observed,
     /// Whether this pass writes anything.
     pub(super) is_pending: bool,
+    /// Whether pods wait for their restart.
+    pub(super) has_outdated_pods: bool,
     /// Recent answers of the nodes, and the step that follows from them.
     pub(super) step: Option<(&'a CacheReading, &'a Step)>,
     pub(super) now: Timestamp,
@@ -109,6 +111,11 @@ impl View<'_> {
             let fix = cause.fix().unwrap_or_else(|| root.fix.clone());
             return Some(RootCause { fix, ..root }.into());
         }
+        // The recorded readiness belongs to the earlier spec.
+        if self.has_changes(recorded) {
+            let message = "the nodes are being read before a change";
+            return Some(self.cache.tier.cause(Reason::Progressing, message).into());
+        }
         let is_new = recorded.is_none_or(|status| status.conditions.is_empty());
         (is_new || !self.all_ready()).then(|| {
             let cause = self
@@ -121,6 +128,18 @@ impl View<'_> {
 
     fn size(&self) -> Size {
         self.cache.shape.running_size(self.cache.formation.as_ref())
+    }
+
+    /// Whether a ready cache has got another size or other pods in its spec.
+    fn has_changes(&self, recorded: Option<&CacheTierStatus>) -> bool {
+        let size = |it: &EffectiveCache| (it.shards, it.replicas_per_shard);
+        let ready = recorded.filter(|status| {
+            let ready = status.condition(ConditionType::Ready);
+            ready.is_some_and(|ready| ready.status == "True")
+        });
+        let effective = ready.and_then(|status| status.effective.as_ref());
+        effective
+            .is_some_and(|it| self.has_outdated_pods || size(it) != size(&self.cache.effective))
     }
 
     /// Whether the cache grows, and all its earlier nodes are ready.

@@ -39,6 +39,21 @@ fn new_nodes_start_in_their_order_and_are_deleted_after_they_have_left_the_recor
 }
 
 #[test]
+fn a_changed_cache_is_not_ready_before_a_restarted_operator_has_read_its_nodes() {
+    for valkey in [json!({"shards": 1}), json!({"memory": "64Mi"})] {
+        let mut simulation = Simulation::complete();
+        simulation.observed.snapshots.valkey = None;
+        simulation.pass();
+        assert_eq!(simulation.ready(), Reason::Available.as_str());
+        let image = simulation.cache.spec.valkey.image.take();
+        simulation.cache.spec.valkey = serde_json::from_value(valkey).unwrap();
+        simulation.cache.spec.valkey.image = image;
+        simulation.pass();
+        assert_eq!(simulation.ready(), Reason::Progressing.as_str());
+    }
+}
+
+#[test]
 fn no_node_is_deleted_without_an_answer_of_the_cluster() {
     let mut simulation = Simulation::complete();
     simulation.cache.spec.valkey.shards = Some(1);
