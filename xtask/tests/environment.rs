@@ -8,6 +8,9 @@ use std::process::{Command, Output};
 
 const XTASK: &str = env!("CARGO_BIN_EXE_xtask");
 const LIBRARY: &str = "target/debug/deps/libserde-1.rlib";
+const IMAGE: &str = "runtime-services/images/one/image.toml";
+const LAYER: &str = "target/images/base/1/layer.tar";
+const UNFINISHED_LAYER: &str = "target/images/base/2.unfinished/layer.tar";
 
 #[test]
 fn a_reader_that_has_ended_is_no_failure() {
@@ -44,6 +47,18 @@ fn stored_dependencies_are_restored_without_the_crates_of_the_workspace() {
 }
 
 #[test]
+fn complete_layers_are_restored_until_an_image_changes() {
+    let checkout = Checkout::with_saved_dependencies("layers");
+    checkout.dependencies("restore");
+    assert_eq!(fs::read(checkout.0.join(LAYER)).unwrap(), b"unpacked");
+    assert!(!checkout.0.join(UNFINISHED_LAYER).exists());
+    fs::remove_dir_all(checkout.0.join("target")).unwrap();
+    checkout.write(IMAGE, "packages = ['two']");
+    checkout.dependencies("restore");
+    assert!(checkout.0.join(LIBRARY).exists() && !checkout.0.join(LAYER).exists());
+}
+
+#[test]
 fn a_damaged_store_is_deleted_instead_of_restored() {
     let checkout = Checkout::with_saved_dependencies("damaged");
     let mut stores = fs::read_dir(checkout.0.join("cache/orlop/dependencies")).unwrap();
@@ -74,10 +89,13 @@ impl Checkout {
             (LIBRARY, "compiled"),
             ("target/debug/deps/own-2.d", "own/src/lib.rs"),
             ("target/debug/deps/libown-2.rlib", "compiled"),
+            (IMAGE, "packages = ['one']"),
+            (LAYER, "unpacked"),
+            (UNFINISHED_LAYER, "unpacked"),
         ] {
             checkout.write(path, content);
         }
-        for words in [&["init"][..], &["add", "Cargo.toml"]] {
+        for words in [&["init"][..], &["add", "Cargo.toml", IMAGE]] {
             let git = Command::new("git")
                 .args(words)
                 .current_dir(&checkout.0)
