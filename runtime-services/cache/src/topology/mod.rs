@@ -3,7 +3,11 @@
 mod slot;
 mod view;
 
-use std::{collections::HashSet, net::SocketAddr, time::Instant};
+use std::{
+    collections::{HashSet, hash_map::Entry},
+    net::SocketAddr,
+    time::Instant,
+};
 
 pub(crate) use slot::SLOTS;
 pub(crate) use view::View;
@@ -55,6 +59,8 @@ pub(crate) struct Slot {
 pub(crate) struct Topology {
     pub(crate) nodes: IdMap<Node>,
     slots: Vec<Slot>,
+    /// Number of slots of each node that has any.
+    slot_counts: IdMap<usize>,
     /// Changes whenever a slot gets another owner.
     pub(crate) version: u64,
     /// The server is no cluster. All keys then count as slot 0.
@@ -74,6 +80,7 @@ impl Topology {
         Self {
             nodes: IdMap::default(),
             slots: vec![Slot::default(); SLOTS.into()],
+            slot_counts: IdMap::default(),
             version: 0,
             is_standalone: false,
             is_outdated: false,
@@ -106,7 +113,7 @@ impl Topology {
     }
 
     pub(crate) fn owns_slots(&self, node: Id) -> bool {
-        self.slots.iter().any(|slot| slot.owner == Some(node))
+        self.slot_counts.contains_key(&node)
     }
 
     /// The node with this address. It is added if it is new.
@@ -210,10 +217,23 @@ impl Topology {
     fn set(&mut self, index: usize, mut slot: Slot) {
         let present = &mut self.slots[index];
         slot.generation = present.generation;
-        if slot != *present {
-            self.version += u64::from(slot.owner != present.owner);
-            slot.generation = slot.generation.wrapping_add(1);
-            *present = slot;
+        if slot == *present {
+            return;
+        }
+        slot.generation = slot.generation.wrapping_add(1);
+        let previous = std::mem::replace(present, slot).owner;
+        if slot.owner == previous {
+            return;
+        }
+        self.version += 1;
+        if let Some(owner) = slot.owner {
+            *self.slot_counts.entry(owner).or_default() += 1;
+        }
+        if let Some(Entry::Occupied(mut count)) = previous.map(|id| self.slot_counts.entry(id)) {
+            *count.get_mut() -= 1;
+            if *count.get() == 0 {
+                count.remove();
+            }
         }
     }
 
@@ -246,6 +266,16 @@ mod tests {
         assert_eq!(topology.slot(6).owner, Some(old));
         assert_eq!(topology.slot(7).owner, Some(new));
         assert_eq!(topology.shards(), Some(vec![0, 7]));
+    }
+
+    #[test]
+    fn a_node_owns_slots_until_its_last_one_has_another_owner() {
+        let mut topology = Topology::new();
+        let old = report(&mut topology, 1, 1, "0-1");
+        let new = report(&mut topology, 2, 2, "0");
+        assert!(topology.owns_slots(old) && topology.owns_slots(new));
+        topology.unsettle(1, Some(new), Instant::now());
+        assert!(!topology.owns_slots(old) && topology.owns_slots(new));
     }
 
     #[test]
