@@ -77,38 +77,56 @@ async fn a_failed_job_is_kept_while_its_retry_queue_is_missing() {
 
 #[tokio::test]
 #[ignore = "needs a RabbitMQ, see main.rs"]
-async fn a_dead_letter_is_kept_and_published_again_without_another_attempt() {
+async fn a_dead_letter_is_published_again_while_its_queue_rejects_it() {
     let queues = Queues::declare("rejected", &[]).await;
     let dead_queue = queues.dead_queue();
     queues.delete(&dead_queue).await;
-    // This queue rejects every message, as a quorum queue without a majority does.
-    let rejecting = [
+    // A full queue rejects messages, as a quorum queue without a majority does.
+    let for_one_message = [
         ("x-queue-type", text("classic")),
-        ("x-max-length", AMQPValue::LongLongInt(0)),
+        ("x-max-length", AMQPValue::LongLongInt(1)),
         ("x-overflow", text("reject-publish")),
     ];
-    queues.create_one(&dead_queue, &rejecting).await;
-    queues.publish(1).await;
+    queues.create_one(&dead_queue, &for_one_message).await;
+    queues.publish(2).await;
     let handler = Handler::start(async |_| StatusCode::UNPROCESSABLE_ENTITY).await;
     let worker = Worker::start(&queues, &handler);
     let error = reported(&worker, BrokerErrorKind::PublishRefused).await;
     let expected = format!("queue '{dead_queue}' is not available");
     assert_eq!(error.message, expected);
+    queues.take_dead().await;
+    until_dead(&worker, 2).await;
+    assert_eq!((queues.dead().await, handler.started()), (1, 2));
+    assert!(worker.terminate().await.success());
+}
+
+/// The queue is deleted before the worker starts. RabbitMQ confirms and discards a message that
+/// reaches a queue during its deletion.
+#[tokio::test]
+#[ignore = "needs a RabbitMQ, see main.rs"]
+async fn a_dead_letter_is_published_again_while_its_queue_is_missing() {
+    let queues = Queues::declare("dead-queue-missing", &[]).await;
+    let dead_queue = queues.dead_queue();
     queues.delete(&dead_queue).await;
+    queues.publish(1).await;
+    let handler = Handler::start(async |_| StatusCode::UNPROCESSABLE_ENTITY).await;
+    let worker = Worker::start(&queues, &handler);
     let error = reported(&worker, BrokerErrorKind::QueueMissing).await;
-    assert_eq!(
-        error.message,
-        format!("queue '{dead_queue}' does not exist")
-    );
+    let expected = format!("queue '{dead_queue}' does not exist");
+    assert_eq!(error.message, expected);
     queues.create_one(&dead_queue, &[]).await;
+    until_dead(&worker, 1).await;
     until("there is a dead letter", async || queues.dead().await == 1).await;
-    until("it is counted, and no error is reported", async || {
-        let stats = worker.stats().await.unwrap();
-        stats.last_error.is_none() && stats.jobs.dead == 1
-    })
-    .await;
     assert_eq!(handler.started(), 1);
     assert!(worker.terminate().await.success());
+}
+
+async fn until_dead(worker: &Worker, jobs: u64) {
+    until("dead letters are counted, without an error", async || {
+        let stats = worker.stats().await.unwrap();
+        stats.last_error.is_none() && stats.jobs.dead == jobs
+    })
+    .await;
 }
 
 #[tokio::test]
