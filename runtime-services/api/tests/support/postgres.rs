@@ -1,6 +1,11 @@
 //! PostgreSQL, in the newest installed version.
 
-use std::{fs, path::PathBuf};
+use std::{
+    fs,
+    os::unix::fs::MetadataExt as _,
+    path::{Path, PathBuf},
+    process::Command,
+};
 
 use super::{
     proxy::Proxy,
@@ -20,23 +25,7 @@ pub(crate) struct Postgres {
 impl Postgres {
     pub(crate) async fn start() -> Self {
         let directory = Directory::new("postgres");
-        let made = unprivileged(programs().join("initdb"), USER, directory.path())
-            .args([
-                "--username",
-                USER,
-                "--auth",
-                "trust",
-                "--no-sync",
-                "--pgdata",
-            ])
-            .arg(directory.path().join("data"))
-            .output()
-            .unwrap();
-        assert!(
-            made.status.success(),
-            "{}",
-            String::from_utf8_lossy(&made.stderr)
-        );
+        copy(&empty_database(), &directory.path().join("data"));
         let mut postgres = Self {
             directory,
             port: free_port(),
@@ -114,6 +103,44 @@ impl Postgres {
         })
         .await;
     }
+}
+
+/// A data directory that all tests copy, because `initdb` needs ten times as long.
+fn empty_database() -> PathBuf {
+    let initdb = programs().join("initdb");
+    // Another version of PostgreSQL gets another directory.
+    let installed = initdb.metadata().unwrap().mtime();
+    let kept = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("postgres-{installed}"));
+    if kept.exists() {
+        return kept;
+    }
+    let directory = Directory::new("initdb");
+    let data = directory.path().join("data");
+    let mut command = unprivileged(initdb, USER, directory.path());
+    command
+        .args(["--username", USER, "--auth", "trust", "--no-sync"])
+        .args(["--wal-segsize=1", "--pgdata"])
+        .arg(&data);
+    succeed(&mut command);
+    // Of several tests that start at the same time, the first one stores its directory.
+    let unfinished = kept.with_file_name(directory.path().file_name().unwrap());
+    copy(&data, &unfinished);
+    if let Err(error) = fs::rename(&unfinished, &kept) {
+        assert!(kept.exists(), "failed to store {kept:?}: {error}");
+        fs::remove_dir_all(&unfinished).unwrap();
+    }
+    kept
+}
+
+/// Keeps owners and permissions, which PostgreSQL checks.
+fn copy(from: &Path, to: &Path) {
+    succeed(Command::new("cp").arg("--archive").args([from, to]));
+}
+
+fn succeed(command: &mut Command) {
+    let output = command.output().unwrap();
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{command:?}: {errors}");
 }
 
 fn programs() -> PathBuf {
