@@ -121,7 +121,7 @@ const COMPLETE: Soak = Soak {
         "stories::manifests::",
     ],
     variables: &[
-        ("ORLOP_CASES_PER_FIELD", "1000000"),
+        ("ORLOP_ALL_FIELDS", "true"),
         ("ORLOP_EDITS_PER_FIELD", "1000000"),
         ("ORLOP_EDITS_PER_WRITE", "1"),
         ("ORLOP_OBJECTS_PER_KIND", "1000000"),
@@ -149,6 +149,7 @@ const JOBS: Soak = Soak {
         ("ORLOP_TEST_ALARMS", "10"),
         ("ORLOP_TEST_HANDLER_ABSENCES", "10"),
         ("ORLOP_TEST_KILLS", "100"),
+        ("ORLOP_TEST_OUTAGE_SECS", "10"),
     ],
     prepare: |layout, _| Ok(disruptions_of_broker(layout)),
     ..LIVE

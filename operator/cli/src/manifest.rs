@@ -194,6 +194,7 @@ fn text(file: &Path) -> anyhow::Result<(String, String)> {
 
 #[cfg(test)]
 mod tests {
+    use orlop_schema::corpus::{Fields, cases};
     use serde_json::json;
 
     use super::*;
@@ -215,8 +216,8 @@ mod tests {
 
     /// The crate `orlop-schema` tests all cases. This tests that reading YAML changes no result.
     #[test]
-    fn each_eighth_case_of_the_schema_gives_the_expected_result() {
-        for case in orlop_schema::corpus::cases().into_iter().step_by(8) {
+    fn the_cases_of_the_schema_give_the_expected_result() {
+        for case in cases(Fields::Distinct) {
             // JSON is YAML, and quicker to write.
             let text = case.manifest.to_string();
             let mistakes = mistakes(&text);

@@ -28,7 +28,7 @@ async fn every_edited_field_of_an_application_is_restored() -> Result<()> {
         let edits = FieldEdits {
             name: "edited-fields.services",
             edits_per_write: soak_value(EDITS_PER_WRITE, 8)?,
-            edits_per_field: soak_value(EDITS_PER_FIELD, 2)?,
+            edits_per_field: soak_value(EDITS_PER_FIELD, 1)?,
             objects_at_once: 4,
         };
         let objects = operator_objects(namespace).await?;
@@ -68,7 +68,7 @@ async fn every_edited_field_of_data_services_and_workers_is_restored() -> Result
         let edits = FieldEdits {
             name: "edited-fields.data",
             edits_per_write: soak_value(EDITS_PER_WRITE, usize::MAX)?,
-            edits_per_field: soak_value(EDITS_PER_FIELD, 2)?,
+            edits_per_field: soak_value(EDITS_PER_FIELD, 1)?,
             objects_at_once: 8,
         };
         let report = edits.run(namespace, owners).await?;

@@ -1,26 +1,28 @@
 //! Good and bad manifests, which the API server and `orlop` must judge equally.
 
-use std::collections::BTreeMap;
-
 use anyhow::{Context as _, Result, ensure};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use orlop_schema::{
-    corpus::{Case, cases},
+    corpus::{Case, Fields, cases},
     validate,
 };
 use orlop_suites::{TestNamespace, figure, in_namespace, soak_value};
 use serde_json::Value;
 
-/// How many cases are sent that make the same change to fields of the same name. For example, most
-/// components have `probes`. The unit tests of the corpus judge all cases offline.
-const CASES_PER_FIELD: &str = "ORLOP_CASES_PER_FIELD";
+/// With `true`, every field gets cases. Otherwise one of all fields with the same type, bounds and
+/// rules does. The unit tests of the corpus judge all cases offline.
+const ALL_FIELDS: &str = "ORLOP_ALL_FIELDS";
 /// Requests at the same time. More would slow down the tests that run beside this one.
-const REQUESTS_AT_ONCE: usize = 4;
+const REQUESTS_AT_ONCE: usize = 2;
 
 #[tokio::test]
 async fn the_api_server_and_orlop_accept_and_reject_the_same_manifests() -> Result<()> {
     in_namespace("manifests", async |namespace| {
-        let cases = selected(soak_value(CASES_PER_FIELD, 1)?);
+        let cases = if soak_value(ALL_FIELDS, false)? {
+            cases(Fields::All)
+        } else {
+            cases(Fields::Distinct)
+        };
         let results: Vec<(Case, Result<(), String>)> = stream::iter(cases)
             .map(|case| async {
                 let result = create(namespace, &case).await?;
@@ -47,30 +49,6 @@ async fn the_api_server_and_orlop_accept_and_reject_the_same_manifests() -> Resu
         Ok(())
     })
     .await
-}
-
-fn selected(per_field: usize) -> Vec<Case> {
-    let mut selected: BTreeMap<String, usize> = BTreeMap::new();
-    let mut cases = cases();
-    cases.retain(|case| {
-        let number = selected.entry(field_and_change(&case.name)).or_default();
-        *number += 1;
-        *number <= per_field
-    });
-    cases
-}
-
-/// The last field of a case's path and the change. For example, `AppService
-/// spec.probes.liveness.httpGet.port: null` becomes `port: null`. A name without such a path stays
-/// as it is.
-fn field_and_change(name: &str) -> String {
-    let parts = name.split_once(": ").and_then(|(place, change)| {
-        let (parent, last) = place.split_once(' ')?.1.rsplit_once('.')?;
-        let last: String = last.chars().filter(|it| !it.is_ascii_digit()).collect();
-        // The fields of `spec` itself differ between the kinds.
-        parent.contains('.').then(|| format!("{last}: {change}"))
-    });
-    parts.unwrap_or_else(|| name.to_owned())
 }
 
 /// Creates an object by a dry run with strict validation. A rejection is returned as its message.

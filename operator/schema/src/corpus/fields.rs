@@ -38,21 +38,40 @@ impl Change {
 
 pub(super) fn cases(kind: &'static Kind, location: &Location<'_>) -> Vec<Case> {
     let field = location.field();
-    changes(
-        location,
-        kind.exact_integers.contains(&location.schema_path()),
-    )
-    .into_iter()
-    .filter(|change| {
-        change.refused_at.is_some() || !references::is_beyond_components(location, &change.value)
-    })
-    .map(|change| Case {
-        name: format!("{} {field}: {}", kind.name, change.what),
-        plural: &kind.plural,
-        manifest: references::rename_target(location, &change.value),
-        refused_at: change.refused_at,
-    })
-    .collect()
+    changes(location, is_exact(kind, location))
+        .into_iter()
+        .filter(|change| {
+            change.refused_at.is_some()
+                || !references::is_beyond_components(location, &change.value)
+        })
+        .map(|change| Case {
+            name: format!("{} {field}: {}", kind.name, change.what),
+            plural: &kind.plural,
+            manifest: references::rename_target(location, &change.value),
+            refused_at: change.refused_at,
+        })
+        .collect()
+}
+
+/// Text that is equal for two locations if their values have the same type, bounds and rules. The
+/// fields of an object and the entries of a list are locations of their own.
+pub(super) fn constraints(kind: &Kind, location: &Location<'_>) -> String {
+    let Schema { shape, rules, .. } = location.schema;
+    let shape = match shape {
+        Shape::Object(Object { fields, required }) => format!("{:?}", (fields.keys(), required)),
+        Shape::Map { max_entries, .. } => format!("{max_entries:?}"),
+        Shape::List(list) => {
+            let bounds = (list.min_items, list.max_items);
+            format!("{:?}", (bounds, &list.keys, list.is_set))
+        }
+        single => format!("{single:?}"),
+    };
+    let place = (location.is_entry(), is_exact(kind, location));
+    format!("{shape} {rules:?} {place:?}")
+}
+
+fn is_exact(kind: &Kind, location: &Location<'_>) -> bool {
+    kind.exact_integers.contains(&location.schema_path())
 }
 
 fn changes(location: &Location<'_>, is_exact: bool) -> Vec<Change> {

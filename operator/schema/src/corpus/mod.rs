@@ -44,17 +44,29 @@ impl Case {
     }
 }
 
-/// Returns all cases of all kinds, always in the same order.
+/// Which fields get cases. Seeds and the cases of whole objects are always included.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fields {
+    All,
+    /// One of all fields with the same type, bounds and rules.
+    Distinct,
+}
+
+/// Returns the cases of all kinds, always in the same order.
 #[must_use]
-pub fn cases() -> Vec<Case> {
+pub fn cases(fields: Fields) -> Vec<Case> {
     let mut cases = Vec::new();
-    for_each_case(|case| cases.push(case));
+    for_each_case(fields, |case| cases.push(case));
     cases
 }
 
 /// Calls `visit` with each case of [`cases`]. Only a few cases are in memory at the same time.
-fn for_each_case(mut visit: impl FnMut(Case)) {
-    for kind in kinds() {
+fn for_each_case(selection: Fields, mut visit: impl FnMut(Case)) {
+    let mut seen = BTreeSet::new();
+    let mut kinds: Vec<_> = kinds().iter().collect();
+    // An application repeats most fields of the other kinds, in larger manifests.
+    kinds.sort_by_key(|kind| kind.name == "AppPlatform");
+    for kind in kinds {
         let seeds = seeds(kind);
         for (index, seed) in seeds.iter().enumerate() {
             visit(Case {
@@ -65,9 +77,11 @@ fn for_each_case(mut visit: impl FnMut(Case)) {
             });
         }
         for location in locations(kind, &seeds) {
-            fields::cases(kind, &location)
-                .into_iter()
-                .for_each(&mut visit);
+            if selection == Fields::All || seen.insert(fields::constraints(kind, &location)) {
+                fields::cases(kind, &location)
+                    .into_iter()
+                    .for_each(&mut visit);
+            }
         }
         objects::cases(kind, &seeds)
             .into_iter()

@@ -13,13 +13,14 @@ static RESULTS: LazyLock<Results> = LazyLock::new(Results::new);
 struct Results {
     /// Descriptions of the cases with an unexpected result.
     unexpected: Vec<String>,
-    messages: BTreeSet<String>,
+    /// Messages by the name of the case.
+    messages: BTreeMap<String, Vec<String>>,
 }
 
 impl Results {
     fn new() -> Self {
         let mut results = Self::default();
-        for_each_case(|case| results.add(&case));
+        for_each_case(Fields::All, |case| results.add(&case));
         results
     }
 
@@ -36,7 +37,7 @@ impl Results {
             ));
         }
         let messages = violations.into_iter().map(|violation| violation.message);
-        self.messages.extend(messages);
+        self.messages.insert(case.name.clone(), messages.collect());
     }
 }
 
@@ -49,7 +50,7 @@ fn validation_returns_the_expected_result_and_names_the_field() {
 #[test]
 fn case_names_are_unique() {
     let mut seen = BTreeMap::new();
-    for_each_case(|case| *seen.entry(case.name).or_insert(0) += 1);
+    for_each_case(Fields::All, |case| *seen.entry(case.name).or_insert(0) += 1);
     let repeated: Vec<_> = seen.iter().filter(|(_, count)| **count > 1).collect();
     assert!(repeated.is_empty(), "{repeated:?}");
     assert!(seen.len() > 5000, "only {} cases", seen.len());
@@ -73,15 +74,20 @@ fn the_seeds_set_every_field_of_every_spec() {
     }
 }
 
+/// The test against the API server uses these cases.
 #[test]
-fn each_rule_refuses_a_case_with_its_message() {
+fn each_rule_refuses_a_case_of_distinct_fields_with_its_message() {
     let Results { messages, .. } = &*RESULTS;
+    let mut refusals = BTreeSet::new();
+    for_each_case(Fields::Distinct, |case| {
+        refusals.extend(&messages[&case.name]);
+    });
     for kind in kinds() {
         let mut rules = Vec::new();
         collect_rules(&kind.schema, &mut rules);
         for message in rules {
             assert!(
-                messages.iter().any(|text| text.starts_with(&message)),
+                refusals.iter().any(|text| text.starts_with(&message)),
                 "{}: no case breaks the rule '{message}'",
                 kind.name
             );

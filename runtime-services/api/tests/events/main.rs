@@ -1,7 +1,8 @@
 //! Events and cache of the program `orlop-api`, with kills and failures of the broker.
 //!
 //! `ORLOP_TEST_AMQP_URL` is the URL of the broker. Its user needs the permission to declare queues.
-//! `ORLOP_TEST_KILLS` is the number of kills. Default: 20.
+//! `ORLOP_TEST_KILLS` is the number of kills. Default: 8.
+//! `ORLOP_TEST_OUTAGE_SECS` is the shortest time without a connection to the broker. Default: 2.
 //! ```text
 //! ORLOP_TEST_AMQP_URL=amqp://app:app@127.0.0.1:5672/orlop \
 //!   cargo test -p orlop-api --test events -- --ignored
@@ -39,13 +40,15 @@ use crate::{
 
 const WRITERS: usize = 4;
 const READERS: usize = 2;
-/// Time without a connection to the broker.
-const OUTAGE: Duration = Duration::from_secs(10);
 /// Duration of an alarm.
 const ALARM: Duration = Duration::from_secs(8);
 
 /// Id and value of a counter.
 type Change = (String, i64);
+
+fn number(variable: &str, default: u32) -> u32 {
+    std::env::var(variable).map_or(default, |number| number.parse().unwrap())
+}
 
 async fn database(postgres: &Postgres) -> tokio_postgres::Client {
     let mut config: tokio_postgres::Config = postgres.url().parse().unwrap();
@@ -128,7 +131,7 @@ async fn finish(mut tasks: JoinSet<()>, stop: CancellationToken) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs postgresql, redis-server and a RabbitMQ, see above"]
 async fn kills_lose_no_event_and_cause_no_old_read() {
-    let kills: u32 = std::env::var("ORLOP_TEST_KILLS").map_or(20, |kills| kills.parse().unwrap());
+    let kills = number("ORLOP_TEST_KILLS", 8);
     let (postgres, redis) = (Postgres::start().await, Redis::start().await);
     let (queue, proxy) = (Queue::declare("test-kills").await, broker::proxy().await);
     let environment = vec![
@@ -194,10 +197,10 @@ async fn an_outage_of_the_broker_loses_no_event_and_keeps_their_order() {
     })
     .await;
     proxy.set_open(false);
-    sleep(OUTAGE).await;
-    assert!(waiting(&database).await > 100, "no events wait");
-    until("the age of the events is measured", async || {
-        program.metric("orlop_api_outbox_oldest_age_seconds").await > 1.0
+    let outage = f64::from(number("ORLOP_TEST_OUTAGE_SECS", 2));
+    until("events wait, and their age is measured", async || {
+        waiting(&database).await > 100
+            && program.metric("orlop_api_outbox_oldest_age_seconds").await > outage
     })
     .await;
     proxy.set_open(true);
