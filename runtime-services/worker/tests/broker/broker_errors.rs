@@ -100,17 +100,18 @@ async fn a_dead_letter_is_published_again_while_its_queue_rejects_it() {
     assert!(worker.terminate().await.success());
 }
 
-/// The queue is deleted before the worker starts. RabbitMQ confirms and discards a message that
+/// The queue is deleted before the job is published. RabbitMQ confirms and discards a message that
 /// reaches a queue during its deletion.
 #[tokio::test]
 #[ignore = "needs a RabbitMQ, see main.rs"]
 async fn a_dead_letter_is_published_again_while_its_queue_is_missing() {
     let queues = Queues::declare("dead-queue-missing", &[]).await;
     let dead_queue = queues.dead_queue();
-    queues.delete(&dead_queue).await;
-    queues.publish(1).await;
     let handler = Handler::start(async |_| StatusCode::UNPROCESSABLE_ENTITY).await;
     let worker = Worker::start(&queues, &handler);
+    until("the worker is ready", async || worker.is_ready().await).await;
+    queues.delete(&dead_queue).await;
+    queues.publish(1).await;
     let error = reported(&worker, BrokerErrorKind::QueueMissing).await;
     let expected = format!("queue '{dead_queue}' does not exist");
     assert_eq!(error.message, expected);
