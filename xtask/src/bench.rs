@@ -160,7 +160,7 @@ fn run(args: Args) -> anyhow::Result<()> {
 fn compare(comparison: Comparison, publish: bool, options: &[OsString]) -> anyhow::Result<()> {
     const PROGRAM: &str = "orlop-bench";
     let root = workspace::root();
-    let layout = Layout::of_this_checkout()?;
+    let layout = Layout::of_this_checkout();
     let progress = Progress::new();
     let Comparison {
         name,

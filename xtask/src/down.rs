@@ -18,5 +18,5 @@ pub(crate) const VERB: Verb = Verb {
 };
 
 fn run() -> anyhow::Result<()> {
-    cluster::down(&Layout::of_this_checkout()?, Progress::new())
+    cluster::down(&Layout::of_this_checkout(), Progress::new())
 }

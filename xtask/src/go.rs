@@ -20,6 +20,20 @@ const QUERY_LIMIT: Duration = Duration::from_mins(5);
 /// The module of the local Kubernetes and its tools.
 const CLUSTER_MODULE: &str = "cluster";
 
+/// Variables of every call of `go`. They replace settings that users have for their own modules.
+pub(crate) const ENVIRONMENT: [(&str, &str); 7] = [
+    ("CGO_ENABLED", "0"),
+    ("GOOS", ""),
+    ("GOARCH", ""),
+    ("GOWORK", "off"),
+    // git refuses to give root the state of another user's checkout.
+    ("GOFLAGS", "-buildvcs=false"),
+    // The compiler spends a fifth of its time on garbage collection. It does less of it until one
+    // process uses 3 GiB.
+    ("GOGC", "400"),
+    ("GOMEMLIMIT", "3GiB"),
+];
+
 /// Large packages in which the programs spend little time. They compile faster without optimisation.
 const RARELY_RUN: &[&str] = &[
     "cloud.google.com",
@@ -260,11 +274,7 @@ fn go(layout: &Layout, module: &str) -> Command {
     let mut command = Command::new("go");
     command
         .current_dir(layout.modules().join(module))
-        .env("CGO_ENABLED", "0")
-        // The compiler spends a fifth of its time on garbage collection. It does less of it until one
-        // process uses 3 GiB.
-        .env("GOGC", "400")
-        .env("GOMEMLIMIT", "3GiB");
+        .envs(ENVIRONMENT);
     command
 }
 

@@ -19,7 +19,7 @@ pub(crate) const VERB: Verb = Verb {
 };
 
 fn run(arguments: &[OsString]) -> anyhow::Result<()> {
-    let layout = Layout::of_this_checkout()?;
+    let layout = Layout::of_this_checkout();
     ensure!(
         layout.kubeconfig().exists(),
         "the local Kubernetes does not run; start it with `cargo xtask up`"

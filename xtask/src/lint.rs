@@ -93,7 +93,7 @@ fn shell_scripts(root: &Path) -> anyhow::Result<()> {
 
 /// actionlint also runs shellcheck for the commands in workflows.
 fn workflows(root: &Path) -> anyhow::Result<()> {
-    let actionlint = go::actionlint(&Layout::of_this_checkout()?, Progress::new())?;
+    let actionlint = go::actionlint(&Layout::of_this_checkout(), Progress::new())?;
     command::run(Command::new(actionlint).current_dir(root), QUICK_LIMIT)
 }
 

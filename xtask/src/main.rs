@@ -20,6 +20,7 @@ mod parallel;
 mod process_tree;
 mod progress;
 mod released;
+mod search_path;
 mod soak;
 mod stages;
 mod target;
@@ -56,6 +57,7 @@ const UMASK: Mode = Mode::from_raw_mode(0o022);
 fn main() -> ExitCode {
     rustix::process::umask(UMASK);
     let result = workspace::ensure_own_checkout()
+        .and_then(|()| search_path::ensure_system_folders())
         .map_err(Failure::Run)
         .and_then(|()| arguments::run(&VERBS, std::env::args_os().skip(1)));
     match result {

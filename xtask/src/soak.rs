@@ -261,7 +261,7 @@ fn run(soak: &Soak) -> Result<()> {
             Needs::Nothing => pool.run(jobs, 1),
             Needs::Services => with_services(jobs, |jobs| pool.run(jobs, 1)),
             Needs::Cluster | Needs::WholeCluster => {
-                pool.run_with(soak.priority, with_kubeconfig(jobs)?, 1)
+                pool.run_with(soak.priority, with_kubeconfig(jobs), 1)
             }
         });
     }
@@ -279,7 +279,7 @@ fn jobs(soak: &Soak, programs: &Programs, progress: Progress) -> Result<Vec<Job>
         ensure!(exists, "no test has a name that contains {text}");
     }
     jobs.retain(|job| soak.tests.iter().any(|text| job.name().contains(text)));
-    let prepared = (soak.prepare)(&Layout::of_this_checkout()?, progress)?;
+    let prepared = (soak.prepare)(&Layout::of_this_checkout(), progress)?;
     for job in &mut jobs {
         job.limit = LIMIT;
         job.set(soak.variables);

@@ -87,7 +87,7 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
 
 fn run(args: &Args) -> anyhow::Result<()> {
     let root = workspace::root();
-    let layout = Layout::of_this_checkout()?;
+    let layout = Layout::of_this_checkout();
     let (mut stages, mut report) = (Stages::new(), Report::default());
     let built = report.step(&mut stages, "build", || {
         build(&root, &layout, args.part != Some(Part::Unit))
@@ -162,7 +162,7 @@ impl Run<'_> {
         }
         let unit_tests = self.unit_tests().into_iter().filter(|_| has_unit_tests);
         let (computing, with_timers) = unit_tests.partition(only_computes);
-        let live = |needs, at_once| self.pool.run(with_kubeconfig(self.jobs(needs)?)?, at_once);
+        let live = |needs, at_once| self.pool.run(with_kubeconfig(self.jobs(needs)?), at_once);
         report.groups(stages, "tests side by side", || {
             beside(
                 || live(Needs::Cluster, AT_ONCE),
@@ -243,8 +243,8 @@ fn cores() -> usize {
 }
 
 /// Adds the variables with which tests reach the local Kubernetes.
-pub(crate) fn with_kubeconfig(mut jobs: Vec<Job>) -> anyhow::Result<Vec<Job>> {
-    let kubeconfig = Layout::of_this_checkout()?.kubeconfig();
+pub(crate) fn with_kubeconfig(mut jobs: Vec<Job>) -> Vec<Job> {
+    let kubeconfig = Layout::of_this_checkout().kubeconfig();
     for job in &mut jobs {
         let variable = ("ORLOP_KUBECONFIG".to_owned(), kubeconfig.clone().into());
         job.variables.push(variable);
@@ -253,5 +253,5 @@ pub(crate) fn with_kubeconfig(mut jobs: Vec<Job>) -> anyhow::Result<Vec<Job>> {
         job.variables
             .extend(proxies.map(|name| (name.to_owned(), "".into())));
     }
-    Ok(jobs)
+    jobs
 }

@@ -80,7 +80,7 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
 }
 
 fn run(args: &Args) -> anyhow::Result<()> {
-    let layout = Layout::of_this_checkout()?;
+    let layout = Layout::of_this_checkout();
     let progress = Progress::new();
     if args.cluster_only {
         cluster::up(&layout, progress)?;
@@ -116,7 +116,7 @@ pub(crate) fn with_smallest_example(profile: Profile) -> anyhow::Result<()> {
 }
 
 fn local(example: &Example, selection: &Selection, profile: Profile) -> anyhow::Result<String> {
-    let layout = Layout::of_this_checkout()?;
+    let layout = Layout::of_this_checkout();
     let progress = Progress::new();
     let (target, images) = both(
         || cluster::up(&layout, progress),

@@ -54,7 +54,7 @@ fn parse(mut parser: Parser) -> Result<(Fault, u8), Error> {
 }
 
 fn run(fault: Fault, zone: u8) -> anyhow::Result<()> {
-    let layout = Layout::of_this_checkout()?;
+    let layout = Layout::of_this_checkout();
     let node = Node::in_zone(zone)?;
     match fault {
         Fault::Cut => cluster::zone::cut(&layout, node),

@@ -2,6 +2,7 @@
 
 use std::{
     env,
+    ffi::OsString,
     net::IpAddr,
     path::{Path, PathBuf},
     process::Output,
@@ -136,17 +137,30 @@ impl Cluster {
     /// # Errors
     /// When it fails or does not end in time.
     pub async fn script(&self, path: &str, namespace: &str, within: Duration) -> Result<String> {
-        let script = crate::repository(path);
-        let kubectl = self.state().join("bin/cluster");
-        let mut command = Command::new(script);
+        let mut command = Command::new(crate::repository(path));
         command
-            .env("KUBECTL", format!("{} kubectl", kubectl.display()))
-            .env("ORLOP", built("orlop")?)
+            .envs(self.command_lines()?)
             .env("NAMESPACE", namespace);
         let output = self.output(command, path, within).await?;
         let text = text(&output);
         ensure!(output.status.success(), "{path} failed:\n{text}");
         Ok(text)
+    }
+
+    /// The variables `KUBECTL` and `ORLOP` for scripts. Scripts split them at spaces, so the folders of
+    /// the programs are in `PATH`.
+    ///
+    /// # Errors
+    /// When `orlop` is not built.
+    pub fn command_lines(&self) -> Result<[(&'static str, OsString); 3]> {
+        let folders = [self.state().join("bin"), built("orlop")?.with_file_name("")];
+        let inherited = env::var_os("PATH").context("PATH is not set")?;
+        let path = env::join_paths(folders.into_iter().chain(env::split_paths(&inherited)))?;
+        Ok([
+            ("PATH", path),
+            ("KUBECTL", "cluster kubectl".into()),
+            ("ORLOP", "orlop".into()),
+        ])
     }
 
     /// Disconnects a zone, or connects it again.

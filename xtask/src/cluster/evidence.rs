@@ -1,6 +1,7 @@
 //! The state of a cluster that does not become ready. It is part of the error, because the logs of a CI
 //! run are gone with its machine.
 
+use std::fmt::Display;
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::Path;
@@ -29,6 +30,12 @@ const OF_NODES: [&str; 4] = [
 ];
 const METRICS_API: &str = "get apiservice v1beta1.metrics.k8s.io --output=jsonpath={.status}";
 
+/// Names components that have ended, with the last lines of their logs.
+pub(super) fn of_ended(layout: &Layout, names: &[String]) -> anyhow::Error {
+    let error = anyhow!("{} ended after the start", names.join(", "));
+    with(layout, &error, &[], names)
+}
+
 /// Adds the last lines of the logs of etcd and the API server.
 pub(super) fn of_apiserver(layout: &Layout, error: &anyhow::Error) -> anyhow::Error {
     with(layout, error, &[], &["etcd", "kube-apiserver"])
@@ -48,11 +55,15 @@ pub(super) fn of_nodes(layout: &Layout, error: &anyhow::Error) -> anyhow::Error 
         ["containerd", "kube-proxy"].map(|component| format!("{component}-{}", node.name()))
     });
     let logs: Vec<_> = kubelets.chain(others).collect();
-    let logs: Vec<_> = logs.iter().map(String::as_str).collect();
     with(layout, error, &OF_NODES, &logs)
 }
 
-fn with(layout: &Layout, error: &anyhow::Error, requests: &[&str], logs: &[&str]) -> anyhow::Error {
+fn with(
+    layout: &Layout,
+    error: &anyhow::Error,
+    requests: &[&str],
+    logs: &[impl Display],
+) -> anyhow::Error {
     if parallel::has_failed() {
         // The wait was interrupted, and the error of the other step is reported.
         return anyhow!("{error:#}");

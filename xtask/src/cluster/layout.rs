@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
+
+use crate::workspace;
 
 /// All addresses of the cluster: the network of the nodes, then pods, then cluster IPs of Services.
 pub(crate) const RANGE: &str = "10.231.0.0/16";
@@ -86,20 +88,29 @@ pub(crate) struct Layout {
 }
 
 impl Layout {
+    pub(crate) fn of_this_checkout() -> Self {
+        let source = workspace::root();
+        let state = source.join("target/cluster");
+        Self { source, state }
+    }
+
     /// # Errors
-    /// The checkout's path is too long for the sockets below it.
-    pub(crate) fn of_this_checkout() -> anyhow::Result<Self> {
+    /// A cluster cannot run below the checkout's path, because of its length or its characters.
+    pub(super) fn ensure_usable_path(&self) -> anyhow::Result<()> {
         /// unix(7): the path of a socket has at most 108 bytes, including a final zero.
         const LONGEST_SOCKET: usize = 107;
-        let source = Path::new(env!("CARGO_MANIFEST_DIR"))
-            .parent()
-            .context("the package has no parent folder")?;
-        let layout = Self {
-            source: source.to_owned(),
-            state: source.join("target/cluster"),
-        };
+        /// These have a meaning in options of overlayfs, URLs of sockets, or quoted strings.
+        const RESERVED: &str = r#",:#%?"'\"#;
+        let path = self.source.to_string_lossy();
+        let is_reserved = |it: &char| it.is_control() || RESERVED.contains(*it);
+        if let Some(reserved) = path.chars().find(is_reserved) {
+            bail!(
+                "the path of the checkout contains {reserved:?}, which the local Kubernetes cannot \
+                 use; move the checkout"
+            );
+        }
         for node in Node::all() {
-            let socket = layout.kubelet_dir(node).join("pod-resources/kubelet.sock");
+            let socket = self.kubelet_dir(node).join("pod-resources/kubelet.sock");
             let excess = socket.as_os_str().len().saturating_sub(LONGEST_SOCKET);
             ensure!(
                 excess == 0,
@@ -108,7 +119,7 @@ impl Layout {
                 socket.display()
             );
         }
-        Ok(layout)
+        Ok(())
     }
 
     #[cfg(test)]
@@ -175,7 +186,7 @@ impl Layout {
     }
 
     /// Directly below the state directory, because the paths of its sockets must be short: see
-    /// [`Self::of_this_checkout`].
+    /// [`Self::ensure_usable_path`].
     pub(crate) fn kubelet_dir(&self, node: Node) -> PathBuf {
         self.state.join(format!("kubelet-{}", node.number))
     }
@@ -200,5 +211,19 @@ impl Layout {
         command.arg("kubectl").env("KUBECONFIG", self.kubeconfig());
         command.envs(super::proxy_exceptions());
         command
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_path_is_refused_with_its_reserved_character_or_its_excess() {
+        let check = |path: &str| Layout::at(Path::new(path)).ensure_usable_path();
+        check("/home/my projects/büro (2)").unwrap();
+        let refusal = |path: &str| check(path).unwrap_err().to_string();
+        assert!(refusal("/jobs/os=linux,arch=x86").contains("contains ','"));
+        assert!(refusal(&"/a".repeat(36)).contains("2 bytes too long"));
     }
 }

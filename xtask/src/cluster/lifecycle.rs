@@ -9,6 +9,7 @@ use anyhow::{Context, bail, ensure};
 
 use super::components::Components;
 use super::layout::{Layout, Node};
+use super::liveness::{self, while_all_run};
 use super::process::{self, Program};
 use super::record::{self, Record};
 use super::{bootstrap, cgroup, images, leftovers, mounts, network, packages, pki, sysctl};
@@ -31,6 +32,7 @@ const KILL_LIMIT: Duration = Duration::from_secs(20);
 /// names the logs.
 pub(crate) fn up(layout: &Layout, progress: Progress) -> anyhow::Result<Target> {
     packages::require_root("up")?;
+    layout.ensure_usable_path()?;
     let _lock = lock(layout)?;
     ensure_no_other_checkout(layout)?;
     let (version, ()) = both(
@@ -49,6 +51,7 @@ pub(crate) fn up(layout: &Layout, progress: Progress) -> anyhow::Result<Target> 
         network::ensure(layout)
     })?;
     end_unrecorded(layout, &layout.bin())?;
+    liveness::forget_ended(layout)?;
     let components = Components::new(layout, &version)?;
     start_control_plane(layout, &components, &version, progress)?;
     start_nodes(layout, &components, progress)?;
@@ -133,14 +136,14 @@ fn start_control_plane(
         }
         ensure_running(layout, &components.etcd()?)?;
         ensure_running(layout, &components.apiserver()?)?;
-        bootstrap::wait_for_apiserver(layout).with_context(|| see_logs(layout))?;
+        while_all_run(layout, bootstrap::wait_for_apiserver)?;
         ensure_running(layout, &components.controller_manager()?)?;
         ensure_running(layout, &components.scheduler()?)?;
         bootstrap::apply(layout, version)?;
         // Without the access rights that were just applied, it would fail and wait before it retries.
         ensure_running(layout, &components.provisioner()?)?;
         ensure_running(layout, &components.metrics_server()?)?;
-        bootstrap::wait_for_metrics(layout).with_context(|| see_logs(layout))
+        while_all_run(layout, bootstrap::wait_for_metrics)
     })
 }
 
@@ -164,16 +167,15 @@ fn start_nodes(
             ensure_running(layout, &components.kubelet(node)?)?;
             ensure_running(layout, &components.kube_proxy(node)?)?;
         }
-        bootstrap::wait_for_registration(layout).with_context(|| see_logs(layout))?;
+        while_all_run(layout, bootstrap::wait_for_registration)?;
         for node in Node::all() {
             ensure_running(layout, &components.netpol(node)?)?;
         }
-        bootstrap::wait_for_nodes(layout).with_context(|| see_logs(layout))
+        while_all_run(layout, bootstrap::wait_for_nodes)
     })?;
     progress.step("wait for DNS", || {
-        bootstrap::wait_for_dns(layout).with_context(|| see_logs(layout))
-    })?;
-    ensure_all_alive(layout)
+        while_all_run(layout, bootstrap::wait_for_dns)
+    })
 }
 
 /// Removes the processes and network namespaces of nodes whose data this checkout does not have: they
@@ -209,22 +211,6 @@ fn remove_dead_containers(layout: &Layout, node: Node) -> anyhow::Result<()> {
     leftovers::remove_shim_sockets(&state)?;
     mounts::unmount_below(&state)?;
     fs::remove_dir_all(&state).with_context(|| format!("failed to remove {}", state.display()))
-}
-
-/// Finds components that have ended shortly after their start.
-fn ensure_all_alive(layout: &Layout) -> anyhow::Result<()> {
-    let ended: Vec<_> = record::all(&layout.run())?
-        .into_iter()
-        .filter(|record| !record.is_alive())
-        .map(|record| record.name)
-        .collect();
-    ensure!(
-        ended.is_empty(),
-        "{} ended after the start; see {}",
-        ended.join(", "),
-        layout.logs().display()
-    );
-    Ok(())
 }
 
 fn stop_control_plane(layout: &Layout) -> anyhow::Result<()> {
@@ -286,8 +272,4 @@ fn lock(layout: &Layout) -> anyhow::Result<File> {
     file.try_lock()
         .context("another `cargo xtask up` or `down` is running; wait for its end")?;
     Ok(file)
-}
-
-fn see_logs(layout: &Layout) -> String {
-    format!("a component is not ready; see {}", layout.logs().display())
 }

@@ -11,6 +11,7 @@ pub(crate) mod images;
 mod layout;
 mod leftovers;
 mod lifecycle;
+mod liveness;
 mod mounts;
 mod network;
 pub(crate) mod packages;

@@ -20,10 +20,8 @@ pub(crate) fn ensure(layout: &Layout) -> anyhow::Result<()> {
         ensure_range_is_free()?;
         ip(&format!("link add {BRIDGE} type bridge"))?;
     }
-    ip(&format!(
-        "link set {BRIDGE} alias {}",
-        layout.state().display()
-    ))?;
+    let alias = ["link", "set", BRIDGE, "alias"];
+    run(Command::new("ip").args(alias).arg(layout.state()), LIMIT)?;
     ip(&format!(
         "address replace {HOST}/{NODES_PREFIX} dev {BRIDGE}"
     ))?;

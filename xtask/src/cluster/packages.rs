@@ -41,6 +41,9 @@ pub(crate) const OF_IMAGES: [Package; 2] = [
 /// After this time the mirror is considered unreachable.
 const INSTALL_LIMIT: Duration = Duration::from_mins(10);
 
+/// Longest wait for another installation. A new machine installs updates after its first boot.
+const LOCK_WAIT_SECS: u32 = 300;
+
 /// Held during an installation, because apt refuses a second one.
 static INSTALLATION: Mutex<()> = Mutex::new(());
 
@@ -66,6 +69,7 @@ pub(crate) fn ensure(needed: &[Package], progress: Progress) -> anyhow::Result<(
                     // Container images of Debian disable the synchronisation of installed files. After
                     // a reset of the machine the files could be empty and still count as installed.
                     .args(["-o", "Dpkg::Options::=--refuse-unsafe-io"])
+                    .args(["-o", &format!("DPkg::Lock::Timeout={LOCK_WAIT_SECS}")])
                     .args(words)
                     .env("DEBIAN_FRONTEND", "noninteractive")
                     // Packages of servers do not start them in this runlevel.

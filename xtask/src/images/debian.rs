@@ -26,6 +26,8 @@ pub(super) fn mirror() -> Result<String> {
     let targets = command::output(
         Command::new("apt-get").args([
             "indextargets",
+            // Also lists sources whose package lists were deleted, as in most container images.
+            "--no-release-info",
             "--format",
             "$(SITE) $(RELEASE) $(COMPONENT)",
         ]),

@@ -76,13 +76,14 @@ impl Programs {
         // With the flags of the build, the packages of Kubernetes are not compiled again.
         let options = ["test", "-trimpath", "-count=1", "-vet=off"].map(str::to_owned);
         let arguments = [options.into(), go::compiler_flags()].concat();
+        let variables = go::ENVIRONMENT.map(|(name, value)| (name.to_owned(), value.into()));
         jobs.extend(GO_PACKAGES.map(|package| Job {
             program: format!("e2e/{package}"),
             test: None,
             executable: "go".into(),
             arguments: arguments.clone(),
             folder: layout.modules().join(package),
-            variables: vec![("CGO_ENABLED".to_owned(), "0".into())],
+            variables: variables.to_vec(),
             limit: TEST_LIMIT,
         }));
         jobs

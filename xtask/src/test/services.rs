@@ -34,7 +34,7 @@ pub(crate) fn with_services(
 ) -> Result<Vec<Outcome>> {
     let progress = Progress::new();
     packages::ensure(&NEEDED, progress)?;
-    let layout = Layout::of_this_checkout()?;
+    let layout = Layout::of_this_checkout();
     let edge = edge_image::unpack(&workspace::root())?;
     let broker = Broker::start(&layout, progress)?;
     for job in &mut jobs {

@@ -257,14 +257,13 @@ impl<'a> Tofu<'a> {
 
     async fn run(&self, arguments: &[&str]) -> Result<()> {
         let cluster = &self.namespace.cluster;
-        let kubectl = cluster.kubeconfig().with_file_name("bin/cluster");
         let mut tofu = self
             .scratch
             .command(prepared("ORLOP_OPENTOFU")?.join("bin/tofu"));
         tofu.args(arguments)
             .current_dir(self.scratch.path(&self.folder))
             .envs([("TF_INPUT", "0"), ("TF_CLI_ARGS", "-no-color")])
-            .env("KUBECTL", format!("{} kubectl", kubectl.display()));
+            .envs(cluster.command_lines()?);
         let output = cluster.output(tofu, "tofu", TOFU_WITHIN).await?;
         println!(
             "tofu {arguments:?}\n{}",
