@@ -14,7 +14,8 @@ use tokio::time::Instant;
 
 /// Edits that are stored in one write. With 1, the operator notices each field by itself.
 const EDITS_PER_WRITE: &str = "ORLOP_EDITS_PER_WRITE";
-/// How often a field is edited that several objects of one kind have.
+/// How often a field is edited that several objects of one kind have. Once is not enough,
+/// because the first Secret with a password is immutable.
 const EDITS_PER_FIELD: &str = "ORLOP_EDITS_PER_FIELD";
 const DATA_KINDS: [&str; 4] = ["BrokerTier", "CacheTier", "DatabaseTier", "WorkerPool"];
 
@@ -28,7 +29,7 @@ async fn every_edited_field_of_an_application_is_restored() -> Result<()> {
         let edits = FieldEdits {
             name: "edited-fields.services",
             edits_per_write: soak_value(EDITS_PER_WRITE, 8)?,
-            edits_per_field: soak_value(EDITS_PER_FIELD, 1)?,
+            edits_per_field: soak_value(EDITS_PER_FIELD, 2)?,
             objects_at_once: 4,
         };
         let objects = operator_objects(namespace).await?;
@@ -68,7 +69,7 @@ async fn every_edited_field_of_data_services_and_workers_is_restored() -> Result
         let edits = FieldEdits {
             name: "edited-fields.data",
             edits_per_write: soak_value(EDITS_PER_WRITE, usize::MAX)?,
-            edits_per_field: soak_value(EDITS_PER_FIELD, 1)?,
+            edits_per_field: soak_value(EDITS_PER_FIELD, 2)?,
             objects_at_once: 8,
         };
         let report = edits.run(namespace, owners).await?;
