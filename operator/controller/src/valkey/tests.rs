@@ -131,6 +131,7 @@ impl Servers {
 
     /// Runs the state machine until the cluster has recorded this number of shards.
     async fn resize(&mut self, shards: u16) {
+        let shrinks = shards < self.shape.size.shards;
         self.shape.size.shards = shards;
         let (deadline, mut ticks) = (Instant::now() + WITHIN, interval(Duration::from_millis(50)));
         loop {
@@ -147,10 +148,9 @@ impl Servers {
                 .as_ref()
                 .is_some_and(|it| it.size() == self.shape.size);
             // The removed node still runs here, so the others do not forget it.
-            let is_done = matches!(
-                step.cause,
-                None | Some(cache::CacheCause::RemovingLostNodes)
-            );
+            let is_done = step
+                .cause
+                .is_none_or(|cause| shrinks && cause == cache::CacheCause::RemovingLostNodes);
             if is_recorded && is_done {
                 return;
             }
