@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 use std::fs;
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
@@ -69,7 +70,29 @@ fn a_damaged_store_is_deleted_instead_of_restored() {
     assert!(!store.exists() && !checkout.0.join("target/debug").exists());
 }
 
-/// A repository with the script and with its own cache folder.
+#[test]
+fn the_last_line_of_a_run_of_more_than_an_hour_says_so() {
+    let checkout = Checkout::with_saved_dependencies("slow");
+    let last_line = |minutes| {
+        let output = checkout.run_checks(minutes, "true");
+        assert!(output.status.success(), "{output:?}");
+        let text = String::from_utf8(output.stdout).unwrap();
+        text.lines().last().unwrap().to_owned()
+    };
+    assert!(last_line(50).starts_with("The checks took 5"));
+    assert!(last_line(61).starts_with("The goal is less than 60 min"));
+}
+
+#[test]
+fn each_failed_check_fails_the_run() {
+    let checkout = Checkout::with_saved_dependencies("failed");
+    for verb in ["lint", "gen", "test"] {
+        let output = checkout.run_checks(0, &format!(r#"[ "$2" != {verb} ] || exit 7"#));
+        assert_eq!(output.status.code(), Some(7), "{verb}: {output:?}");
+    }
+}
+
+/// A repository with the scripts and with its own cache folder.
 struct Checkout(PathBuf);
 
 impl Checkout {
@@ -77,12 +100,12 @@ impl Checkout {
     fn with_saved_dependencies(name: &str) -> Self {
         let folder = format!("orlop-{name}-{}", std::process::id());
         let checkout = Self(std::env::temp_dir().join(folder));
-        let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../.ci/dependencies");
+        let scripts = Path::new(env!("CARGO_MANIFEST_DIR")).join("../.ci");
+        fs::create_dir_all(checkout.0.join(".ci")).unwrap();
+        for name in ["dependencies", "run"] {
+            symlink(scripts.join(name), checkout.0.join(".ci").join(name)).unwrap();
+        }
         for (path, content) in [
-            (
-                ".ci/dependencies",
-                fs::read_to_string(script).unwrap().as_str(),
-            ),
             ("Cargo.toml", "[profile.dev]\n"),
             ("Cargo.lock", "name = \"serde\"\nsource = \"registry\"\n"),
             ("target/debug/deps/serde-1.d", "/registry/src/serde/lib.rs"),
@@ -111,6 +134,17 @@ impl Checkout {
         let path = self.0.join(path);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, content).unwrap();
+    }
+
+    /// Runs `.ci/run` as if it had started `minutes` ago. `cargo` is a shell command that replaces cargo.
+    fn run_checks(&self, minutes: u32, cargo: &str) -> Output {
+        Command::new("bash")
+            .arg(self.0.join(".ci/run"))
+            .env("SECONDS", (minutes * 60).to_string())
+            .env("BASH_FUNC_cargo%%", format!("() {{ ({cargo}); }}"))
+            .env("XDG_CACHE_HOME", self.0.join("cache"))
+            .output()
+            .unwrap()
     }
 
     fn dependencies(&self, verb: &str) -> Output {
