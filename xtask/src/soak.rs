@@ -58,6 +58,10 @@ pub(crate) const VERB: Verb = Verb {
                 "Releases with a killed operator, other sizes and workers with long jobs",
             ),
             (
+                "schema",
+                "Good and bad values of every field, without a cluster",
+            ),
+            (
                 "simulator",
                 "A hundred thousand seeds of the simulated cluster",
             ),
@@ -89,7 +93,7 @@ type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
 
 type Run = fn() -> Result<()>;
 
-const SOAKS: [(&str, Run); 12] = [
+const SOAKS: [(&str, Run); 13] = [
     ("cache", cache::soak),
     ("complete", || run(&COMPLETE)),
     ("delivery", || run(&DELIVERY)),
@@ -99,6 +103,7 @@ const SOAKS: [(&str, Run); 12] = [
     ("outages", || run(&OUTAGES)),
     ("plans", || run(&PLANS)),
     ("releases", || run(&RELEASES)),
+    ("schema", || run(&SCHEMA)),
     ("simulator", || run(&SIMULATOR)),
     ("speed", || run(&SPEED)),
     ("upgrade", || run(&UPGRADE)),
@@ -196,6 +201,14 @@ const RELEASES: Soak = Soak {
         ("ORLOP_RESIZED_RELEASES", "10"),
         ("ORLOP_WORKER_RELEASES", "50"),
     ],
+    ..LIVE
+};
+
+const SCHEMA: Soak = Soak {
+    needs: Needs::Nothing,
+    tests: &["operator/schema/orlop_schema::corpus::tests::validation_"],
+    variables: &[("ORLOP_ALL_FIELDS", "true")],
+    images: None,
     ..LIVE
 };
 

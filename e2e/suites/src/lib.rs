@@ -83,10 +83,10 @@ pub fn figure_seconds(name: &str, time: Duration) {
     figure(name, format!("{:.1}", time.as_secs_f64()), "s");
 }
 
-/// Value of an environment variable that `cargo xtask soak` sets, or `default` without it.
+/// Number from an environment variable that `cargo xtask soak` sets, or `default` without it.
 ///
 /// # Errors
-/// When the variable is set to something else than such a value.
+/// When the variable is set to something else than such a number.
 pub fn soak_value<T>(variable: &str, default: T) -> Result<T>
 where
     T: FromStr,
@@ -95,7 +95,7 @@ where
     match env::var(variable) {
         Ok(text) => text
             .parse()
-            .with_context(|| format!("{variable} has the invalid value '{text}'")),
+            .with_context(|| format!("{variable} must be a number, but is '{text}'")),
         Err(env::VarError::NotPresent) => Ok(default),
         Err(error) => Err(error).context(variable.to_owned()),
     }

@@ -214,7 +214,7 @@ mod tests {
         }
     }
 
-    /// The crate `orlop-schema` tests all cases. This tests that reading YAML changes no result.
+    /// The crate `orlop-schema` tests the cases. This tests that reading YAML changes no result.
     #[test]
     fn the_cases_of_the_schema_give_the_expected_result() {
         for case in cases(Fields::Distinct) {

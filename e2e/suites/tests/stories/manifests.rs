@@ -6,23 +6,16 @@ use orlop_schema::{
     corpus::{Case, Fields, cases},
     validate,
 };
-use orlop_suites::{TestNamespace, figure, in_namespace, soak_value};
+use orlop_suites::{TestNamespace, figure, in_namespace};
 use serde_json::Value;
 
-/// With `true`, every field gets cases. Otherwise one of all fields with the same type, bounds and
-/// rules does. The unit tests of the corpus judge all cases offline.
-const ALL_FIELDS: &str = "ORLOP_ALL_FIELDS";
 /// Requests at the same time. More would slow down the tests that run beside this one.
 const REQUESTS_AT_ONCE: usize = 2;
 
 #[tokio::test]
 async fn the_api_server_and_orlop_accept_and_reject_the_same_manifests() -> Result<()> {
     in_namespace("manifests", async |namespace| {
-        let cases = if soak_value(ALL_FIELDS, false)? {
-            cases(Fields::All)
-        } else {
-            cases(Fields::Distinct)
-        };
+        let cases = cases(Fields::of_this_run());
         let results: Vec<(Case, Result<(), String>)> = stream::iter(cases)
             .map(|case| async {
                 let result = create(namespace, &case).await?;

@@ -18,7 +18,7 @@ use crate::{
 
 /// Number of runs: less than 20 seconds without optimisation. `ORLOP_SIM_SEEDS` sets another
 /// number.
-const SEEDS: u64 = 40;
+const SEEDS: u64 = 20;
 /// Duration of the faults of a run.
 const DISTURBED: (Millis, Millis) = (5_000, 180_000);
 /// Longest time until the cache is complete after the last fault. Nodes ignore a forgotten identity

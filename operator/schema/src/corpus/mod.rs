@@ -52,6 +52,14 @@ pub enum Fields {
     Distinct,
 }
 
+impl Fields {
+    /// All fields if `ORLOP_ALL_FIELDS` is set, as in the long tests. Their cases take minutes.
+    #[must_use]
+    pub fn of_this_run() -> Self {
+        std::env::var_os("ORLOP_ALL_FIELDS").map_or(Self::Distinct, |_| Self::All)
+    }
+}
+
 /// Returns the cases of all kinds, always in the same order.
 #[must_use]
 pub fn cases(fields: Fields) -> Vec<Case> {

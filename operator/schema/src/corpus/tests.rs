@@ -6,7 +6,7 @@ use std::{
 use super::*;
 use crate::{Schema, Shape, validate};
 
-/// Results of the validation of all cases, which takes minutes and happens once for all tests.
+/// Results of the validation of the cases, which happens once for all tests.
 static RESULTS: LazyLock<Results> = LazyLock::new(Results::new);
 
 #[derive(Default)]
@@ -20,7 +20,7 @@ struct Results {
 impl Results {
     fn new() -> Self {
         let mut results = Self::default();
-        for_each_case(Fields::All, |case| results.add(&case));
+        for_each_case(Fields::of_this_run(), |case| results.add(&case));
         results
     }
 
