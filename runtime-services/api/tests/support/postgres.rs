@@ -126,7 +126,7 @@ fn empty_database() -> PathBuf {
     let unfinished = kept.with_file_name(directory.path().file_name().unwrap());
     copy(&data, &unfinished);
     if let Err(error) = fs::rename(&unfinished, &kept) {
-        assert!(kept.exists(), "failed to store {kept:?}: {error}");
+        assert!(kept.exists(), "failed to store the database: {error}");
         fs::remove_dir_all(&unfinished).unwrap();
     }
     kept
