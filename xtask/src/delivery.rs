@@ -7,6 +7,7 @@ use anyhow::Result;
 
 use crate::cluster::packages::{self, Package};
 use crate::cluster::{self, Layout};
+use crate::parallel::both;
 use crate::progress::Progress;
 use crate::{conda, go};
 
@@ -41,15 +42,18 @@ pub(crate) type Variables = Vec<(String, String)>;
 /// `ORLOP_OPENTOFU` is a folder with `bin/tofu` and the providers in `plugins`. `ORLOP_ARGOCD` is the
 /// program of `e2e/delivery/argocd`, and `ORLOP_ARGOCD_SOURCE` the folder of Argo CD's module.
 pub(crate) fn prepare_test(layout: &Layout, progress: Progress) -> Result<Variables> {
-    packages::ensure(&OF_TEST, progress)?;
-    let (argocd, source) = go::argocd(layout, progress)?;
+    let install = || {
+        packages::ensure(&OF_TEST, progress)?;
+        conda::is_available()
+            .then(|| opentofu(layout, progress))
+            .transpose()
+    };
+    let ((argocd, source), opentofu) = both(|| go::argocd(layout, progress), install)?;
     let mut variables = vec![
         variable("ORLOP_ARGOCD", &argocd),
         variable("ORLOP_ARGOCD_SOURCE", &source),
     ];
-    if conda::is_available() {
-        variables.push(variable("ORLOP_OPENTOFU", &opentofu(layout, progress)?));
-    }
+    variables.extend(opentofu.map(|folder| variable("ORLOP_OPENTOFU", &folder)));
     Ok(variables)
 }
 

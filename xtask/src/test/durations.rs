@@ -8,6 +8,15 @@ use std::path::PathBuf;
 use super::pool::{Job, Outcome};
 use crate::workspace;
 
+/// Beginnings of the names of long jobs that use one core at most. They start first in the first run on
+/// a machine.
+const EXPECTED_LONG: [&str; 4] = [
+    "operator/schema/",
+    "stories::releases::workers::",
+    "stories::shop::",
+    "stories::workers::",
+];
+
 /// Seconds by the name of the job.
 pub(super) struct Durations {
     file: Option<PathBuf>,
@@ -27,6 +36,7 @@ impl Durations {
 
     /// Sorts the longest jobs first. Jobs without a known duration come before all others.
     pub(super) fn sort(&self, jobs: &mut [Job]) {
+        jobs.sort_by_key(|job| !EXPECTED_LONG.iter().any(|it| job.name().starts_with(it)));
         jobs.sort_by(|one, other| {
             let seconds = |job: &Job| self.seconds.get(&job.name()).copied().unwrap_or(f64::MAX);
             seconds(other).total_cmp(&seconds(one))
@@ -73,8 +83,11 @@ mod tests {
             file: None,
             seconds: BTreeMap::from([("short".to_owned(), 1.0), ("long".to_owned(), 60.0)]),
         };
-        let mut jobs = ["short", "new", "long"].map(job);
+        let mut jobs = ["short", "new", "long", "stories::shop::a"].map(job);
         durations.sort(&mut jobs);
-        assert_eq!(jobs.map(|job| job.name()), ["new", "long", "short"]);
+        assert_eq!(
+            jobs.map(|job| job.name()),
+            ["stories::shop::a", "new", "long", "short"]
+        );
     }
 }
