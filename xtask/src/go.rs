@@ -30,7 +30,7 @@ pub(crate) const ENVIRONMENT: [(&str, &str); 7] = [
     ("GOFLAGS", "-buildvcs=false"),
     // The compiler spends a fifth of its time on garbage collection. It does less of it until one
     // process uses 3 GiB.
-    ("GOGC", "400"),
+    ("GOGC", "800"),
     ("GOMEMLIMIT", "3GiB"),
 ];
 
@@ -187,6 +187,8 @@ fn build(
         let mut build = go(layout, module);
         build
             .args(["build", "-trimpath"])
+            // One compiler runs on each core. Further threads in each of them only cost time.
+            .arg("-toolexec=env GOMAXPROCS=1")
             .args(flags_of(module))
             .arg("-ldflags")
             .arg(linker_flags(layout, module)?)
