@@ -214,9 +214,12 @@ async fn configure(namespace: &TestNamespace) -> Result<()> {
         cluster
             .kubectl(&["apply", "--server-side", "-f", file])
             .await?;
-        cluster
-            .kubectl(&["wait", "--for=condition=Established", "-f", file])
-            .await?;
+        // kubectl fails instead of waiting while a new definition has no conditions.
+        let wait = ["wait", "--for=condition=Established", "-f", file];
+        eventually(WAIT_MAX, "the definition is established", async || {
+            cluster.kubectl(&wait).await
+        })
+        .await?;
     }
     let secret = |name: &str, labels: Value, data: Value| {
         let metadata = json!({"name": name, "labels": labels});
