@@ -13,7 +13,7 @@ use crate::cluster::Layout;
 use crate::command::{output, run};
 use crate::progress::Progress;
 
-/// Kubernetes needs about five minutes on two idle cores, and much longer if they are busy.
+/// Kubernetes needs about eight minutes on two idle cores, and much longer if they are busy.
 const BUILD_LIMIT: Duration = Duration::from_mins(40);
 const QUERY_LIMIT: Duration = Duration::from_mins(5);
 
@@ -34,25 +34,43 @@ pub(crate) const ENVIRONMENT: [(&str, &str); 7] = [
     ("GOMEMLIMIT", "3GiB"),
 ];
 
-/// The packages in which the components spend most of their time during the live tests. All others
-/// are compiled without optimisation and inlining, in half the time.
-const OPTIMISED: &[&str] = &[
-    "std",
-    "github.com/emicklei/...",
-    "github.com/google/cel-go/interpreter",
-    "github.com/json-iterator/...",
-    "github.com/prometheus/client_golang/...",
-    "go.etcd.io/bbolt/...",
-    "golang.org/x/net/...",
-    "google.golang.org/grpc/internal/transport",
-    "k8s.io/apiextensions-apiserver/pkg/apiserver/schema/...",
-    "k8s.io/apimachinery/...",
-    "k8s.io/apiserver/pkg/endpoints/...",
-    "k8s.io/component-base/metrics/...",
-    "k8s.io/kube-openapi/pkg/validation/...",
-    "k8s.io/utils/...",
-    "sigs.k8s.io/json/...",
-    "sigs.k8s.io/structured-merge-diff/...",
+/// Large packages in which the programs spend little time. They compile faster without optimisation.
+const RARELY_RUN: &[&str] = &[
+    "cloud.google.com",
+    "github.com/Azure",
+    "github.com/AzureAD",
+    "github.com/ProtonMail",
+    "github.com/argoproj",
+    "github.com/casbin",
+    "github.com/cloudflare",
+    "github.com/container-storage-interface",
+    "github.com/elastic",
+    "github.com/go-git",
+    "github.com/google/gnostic-models",
+    "github.com/google/go-github",
+    "github.com/open-telemetry",
+    "github.com/opensearch-project",
+    "github.com/quic-go",
+    "github.com/redis",
+    "go.opentelemetry.io/collector",
+    "go.opentelemetry.io/otel/semconv",
+    "helm.sh",
+    "k8s.io/client-go/applyconfigurations",
+    "k8s.io/client-go/informers",
+    "k8s.io/client-go/kubernetes",
+    "k8s.io/client-go/listers",
+    "k8s.io/dynamic-resource-allocation",
+    "k8s.io/kubectl",
+    "k8s.io/kubernetes/cmd",
+    "k8s.io/kubernetes/pkg/apis",
+    "k8s.io/kubernetes/pkg/controller",
+    "k8s.io/kubernetes/pkg/generated",
+    "k8s.io/kubernetes/pkg/registry",
+    "k8s.io/kubernetes/pkg/scheduler",
+    "k8s.io/kubernetes/pkg/volume",
+    "k8s.io/kubernetes/plugin",
+    "oras.land",
+    "sigs.k8s.io/kustomize",
 ];
 
 struct Program {
@@ -265,11 +283,10 @@ fn go(layout: &Layout, module: &str) -> Command {
 /// The linker removes debug information, so the compiler need not create it. This saves a tenth of its
 /// time. Modules with the same flags share compiled packages.
 pub(crate) fn compiler_flags() -> Vec<String> {
-    let optimised = OPTIMISED.iter();
-    let optimised = optimised.map(|packages| format!("-gcflags={packages}=-dwarf=false"));
-    // The last matching flag applies.
-    let all = "-gcflags=all=-dwarf=false -N -l".to_owned();
-    [all].into_iter().chain(optimised).collect()
+    let unoptimised = RARELY_RUN.iter();
+    let unoptimised = unoptimised.map(|path| format!("-gcflags={path}/...=-dwarf=false -N -l"));
+    let all = "-gcflags=all=-dwarf=false".to_owned();
+    [all].into_iter().chain(unoptimised).collect()
 }
 
 /// A peer of a benchmark is optimised completely, as its makers build it.
