@@ -262,7 +262,7 @@ fn run(soak: &Soak) -> Result<()> {
     let (mut stages, mut report) = (Stages::new(), Report::default());
     let jobs = report.step(&mut stages, "build", || {
         let programs = pool.progress.step("compile the tests", || {
-            Programs::build(&root, soak.needs == Needs::Nothing)
+            Programs::build(&root, soak.tests == SIMULATOR.tests)
         })?;
         if let Some(profile) = soak.images {
             up::with_smallest_example(profile)?;
