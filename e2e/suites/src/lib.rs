@@ -14,7 +14,6 @@
 //!
 //! A test with a long form reads its numbers from environment variables ([`soak_value`]).
 
-mod address;
 mod audit;
 mod cache;
 mod cluster;
@@ -46,7 +45,6 @@ use std::{
 
 use anyhow::{Context as _, Result};
 
-pub use address::{free_address, free_address_at};
 pub use audit::{AuditLog, Write};
 pub use cache::{Cache, ClusterClient, Keys, ProxyClient, WriteRate, Writes};
 pub use cluster::{Cluster, ZoneFault, built};
@@ -60,6 +58,7 @@ pub use metrics::{Histogram, Metrics};
 pub use namespace::{DEVELOPER, NAMESPACE_PREFIX, TestNamespace, in_namespace};
 pub use objects::{Identity, differences, normalised, operator_objects};
 pub use operator::{OPERATOR_NAMESPACE, Operator};
+pub use orlop_ports::{free_address, free_address_at};
 pub use readiness::{Readiness, ensure_explained, readiness, ready_object, wait_for_reason};
 pub use registry::EmptyRegistry;
 pub use release_target::ReleaseTarget;

@@ -5,7 +5,7 @@
 
 use std::{
     env, fs,
-    net::{IpAddr, TcpListener},
+    net::IpAddr,
     path::PathBuf,
     process::{self, Child, Stdio},
 };
@@ -78,10 +78,7 @@ impl Servers {
         let folder = env::temp_dir().join(format!("orlop-valkey-{}", process::id()));
         fs::create_dir_all(&folder).unwrap();
         fs::write(folder.join("users.acl"), secret("users.acl")).unwrap();
-        // The port between the nodes is 10,000 higher. Both are below the ephemeral ports.
-        let is_free = |port: u16| TcpListener::bind(("127.0.17.1", port)).is_ok();
-        let port = (12_000..13_000).find(|port| is_free(*port) && is_free(port + 10_000));
-        let port = port.unwrap();
+        let port = orlop_ports::free_address().unwrap().port();
         let shape = Shape {
             tier: "cache".to_owned(),
             size: Size {

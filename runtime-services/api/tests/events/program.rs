@@ -99,7 +99,6 @@ impl Program {
             .args(["--listen-health", &self.health.0.to_string()])
             .envs(self.environment.iter().map(|(name, value)| (name, value)))
             .stdout(Stdio::null())
-            .stderr(Stdio::null())
             .spawn()
             .unwrap();
         self.child = Some(child);

@@ -3,7 +3,7 @@
 use std::{
     fs,
     path::PathBuf,
-    process::{Child, Command, ExitStatus, Stdio},
+    process::{Child, Command, ExitStatus},
     time::Duration,
 };
 
@@ -43,7 +43,6 @@ impl Program {
             .args(["--listen-health", &health.to_string()])
             .env("DATABASE_URL", database)
             .env("AMQP_URL", "amqp://127.0.0.1:1")
-            .stderr(Stdio::null())
             .spawn()
             .unwrap();
         Self {
@@ -99,7 +98,6 @@ impl Drop for Program {
     }
 }
 
-/// Free address.
 #[tokio::test]
 #[ignore = "needs postgresql"]
 async fn several_processes_can_start_at_the_same_time() {

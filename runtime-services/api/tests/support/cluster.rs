@@ -30,7 +30,7 @@ impl Cluster {
         for _ in 0..2 * PRIMARIES {
             let mut node = Node {
                 directory: Directory::new("cluster"),
-                port: cluster_port(),
+                port: free_port(),
                 process: None,
             };
             node.start().await;
@@ -192,17 +192,5 @@ impl Node {
             tokio::net::TcpStream::connect(&address).await.is_ok()
         })
         .await;
-    }
-}
-
-/// Free port. The nodes also use the port that is higher by 10,000.
-fn cluster_port() -> u16 {
-    loop {
-        let port = free_port();
-        if let Some(bus) = port.checked_add(10_000)
-            && std::net::TcpListener::bind(("127.0.0.1", bus)).is_ok()
-        {
-            return port;
-        }
     }
 }

@@ -13,7 +13,7 @@ mod server;
 pub(crate) mod stalls;
 
 use std::{
-    net::{SocketAddr, TcpListener},
+    net::SocketAddr,
     time::{Duration, Instant},
 };
 
@@ -23,8 +23,7 @@ pub(crate) const DEADLINE: Duration = Duration::from_secs(90);
 
 /// Different addresses on which nothing listens.
 pub(crate) fn free_addresses<const N: usize>() -> [SocketAddr; N] {
-    let listeners = [(); N].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
-    listeners.map(|listener| listener.local_addr().unwrap())
+    [(); N].map(|()| orlop_ports::free_address().unwrap())
 }
 
 /// Polls until the condition is true.

@@ -3,7 +3,6 @@
 use std::{
     ffi::OsStr,
     fs,
-    net::TcpListener,
     os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
@@ -68,10 +67,8 @@ impl Drop for Process {
     }
 }
 
-/// Free port.
 pub(super) fn free_port() -> u16 {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    listener.local_addr().unwrap().port()
+    orlop_ports::free_address().unwrap().port()
 }
 
 /// Command that runs as an ordinary user, because some servers do not run as root.

@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeSet,
     fs,
-    net::{SocketAddr, TcpListener},
+    net::SocketAddr,
     process::Command,
     time::{Duration, Instant},
 };
@@ -23,12 +23,8 @@ pub(crate) struct Server {
     bus_port: u16,
 }
 
-/// A port below the range of outgoing connections, which could take it before the server does.
 pub(crate) fn free_port() -> u16 {
-    let mut ports = (0..1000).map(|_| 20_000 + rand::random::<u16>() % 10_000);
-    ports
-        .find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok())
-        .unwrap()
+    orlop_ports::free_address().unwrap().port()
 }
 
 fn command() -> Command {
@@ -43,13 +39,8 @@ impl Server {
         Self::start(false)
     }
 
-    /// Tries other ports if another process has taken one.
-    pub(crate) fn start(is_cluster: bool) -> Self {
-        (0..10).find_map(|_| Self::try_start(is_cluster)).unwrap()
-    }
-
     /// The user `app` has the permissions that a CacheTier gives to its clients.
-    fn try_start(is_cluster: bool) -> Option<Self> {
+    pub(crate) fn start(is_cluster: bool) -> Self {
         let (directory, port, bus_port) = (Directory::new(), free_port(), free_port());
         let cluster = if is_cluster { "yes" } else { "no" };
         let config = format!(
@@ -66,15 +57,12 @@ impl Server {
         until("the server starts or ends", || {
             process.has_ended() || process.log().contains(READY)
         });
-        if process.has_ended() {
-            println!("{}", process.log());
-            return None;
-        }
-        Some(Self {
+        assert!(!process.has_ended(), "{}", process.log());
+        Self {
             process,
             address: SocketAddr::from(([127, 0, 0, 1], port)),
             bus_port,
-        })
+        }
     }
 
     /// Kills the server and starts it with its place in the cluster.

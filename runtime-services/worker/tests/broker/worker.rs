@@ -2,7 +2,7 @@
 
 use std::{
     fs,
-    net::{SocketAddr, TcpListener},
+    net::SocketAddr,
     path::PathBuf,
     process::{ExitStatus, Stdio},
     time::Duration,
@@ -61,7 +61,7 @@ impl Setup {
     }
 
     pub(crate) fn start(&self) -> Worker {
-        let address = free_address();
+        let address = orlop_ports::free_address().unwrap();
         let name = format!("orlop-worker-{}.json", address.port());
         let config = std::env::temp_dir().join(name);
         fs::write(&config, serde_json::to_vec(&self.config).unwrap()).unwrap();
@@ -162,9 +162,4 @@ fn configuration(queues: &Queues, handler: &handler::Handler) -> WorkerConfig {
         },
         drain_millis: DRAIN.into(),
     }
-}
-
-fn free_address() -> SocketAddr {
-    let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
-    listener.local_addr().unwrap()
 }
