@@ -56,10 +56,7 @@ pub(super) async fn find(name: &str, cluster: &Cluster) -> Result<ReleaseTarget,
 fn kind_of(word: &str) -> Option<&'static str> {
     let word = word.to_lowercase();
     AnyObject::RELEASED.into_iter().find(|kind| {
-        let known = orlop_schema::kinds()
-            .iter()
-            .find(|known| known.name == *kind);
-        kind.to_lowercase() == word || known.is_some_and(|known| known.plural == word)
+        kind.to_lowercase() == word || AnyObject::plural(kind).is_some_and(|plural| plural == word)
     })
 }
 
