@@ -53,10 +53,13 @@ pub enum Fields {
 }
 
 impl Fields {
-    /// All fields if `ORLOP_ALL_FIELDS` is set, as in the long tests. Their cases take minutes.
+    /// All fields if `ORLOP_ALL_FIELDS` is `true`, as in the long tests. Their cases take minutes.
     #[must_use]
     pub fn of_this_run() -> Self {
-        std::env::var_os("ORLOP_ALL_FIELDS").map_or(Self::Distinct, |_| Self::All)
+        match std::env::var("ORLOP_ALL_FIELDS").as_deref() {
+            Ok("true") => Self::All,
+            _ => Self::Distinct,
+        }
     }
 }
 
