@@ -111,6 +111,8 @@ pub(crate) fn program<'a>(built: &'a BTreeMap<String, PathBuf>, name: &str) -> R
 /// Runs a build and returns all programs that it contains, also those that were built before.
 pub(crate) fn executables(cargo: &mut Command, limit: Duration) -> Result<Vec<Executable>> {
     cargo.arg("--message-format=json-render-diagnostics");
+    // rustc allocates with jemalloc. With huge pages it has an eighth of the page faults.
+    cargo.env("MALLOC_CONF", "thp:always,metadata_thp:always");
     parse(&command::output(cargo, limit)?)
 }
 

@@ -13,6 +13,11 @@ use super::{config, network, packages, pki};
 const ETCD_PORT: u16 = 2379;
 const ETCD_PEER_PORT: u16 = 2380;
 
+/// sched(7): a thread with this policy does not interrupt the running one when it wakes up. The monitor
+/// thread of a busy Go program wakes up every 20 µs. containerd keeps the normal policy, because pods
+/// inherit it.
+const BATCH_POLICY: [&str; 3] = ["/usr/bin/chrt", "--batch", "0"];
+
 /// Writes the configuration files and creates the command lines.
 pub(crate) struct Components<'a> {
     layout: &'a Layout,
@@ -290,10 +295,9 @@ impl<'a> Components<'a> {
         arguments: Vec<String>,
         files: &[PathBuf],
     ) -> anyhow::Result<Program> {
-        let mut command = vec![
-            path(&self.layout.bin().join("cluster")),
-            component.to_owned(),
-        ];
+        let mut command = BATCH_POLICY.map(str::to_owned).to_vec();
+        command.push(path(&self.layout.bin().join("cluster")));
+        command.push(component.to_owned());
         command.extend(arguments);
         let mut program = Program {
             name: component.to_owned(),
