@@ -16,10 +16,9 @@ jobs:
         - {architecture: arm64, runner: ubuntu-24.04-arm}
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
-    # Images are made of Debian packages, and mmdebstrap needs mounts.
+    # Images are made of Debian packages.
     container:
       image: rust:1.95-bookworm
-      options: --privileged
     steps:
     - uses: actions/checkout@v5
       with:

@@ -23,6 +23,16 @@ pub(crate) fn output_with_input(
     input: &str,
     limit: Duration,
 ) -> anyhow::Result<String> {
+    String::from_utf8(bytes(command, input, limit)?)
+        .with_context(|| format!("{} printed binary data", describe(command)))
+}
+
+/// As [`output_with_input`], for output that is not text.
+pub(crate) fn bytes(
+    command: &mut Command,
+    input: &str,
+    limit: Duration,
+) -> anyhow::Result<Vec<u8>> {
     let name = describe(command);
     let child = command
         .stdin(Stdio::piped())
@@ -35,7 +45,7 @@ pub(crate) fn output_with_input(
         let errors = String::from_utf8_lossy(&output.stderr);
         bail!("{name} failed ({}): {}", output.status, errors.trim());
     }
-    String::from_utf8(output.stdout).with_context(|| format!("{name} printed binary data"))
+    Ok(output.stdout)
 }
 
 /// As [`output`], without the output.
@@ -110,8 +120,10 @@ fn collect(mut child: Child, input: &str, limit: Duration) -> anyhow::Result<Out
 }
 
 fn wait(child: &mut Child, limit: Duration) -> anyhow::Result<ExitStatus> {
-    const INTERVAL: Duration = Duration::from_millis(5);
-    let deadline = Instant::now() + limit;
+    /// The interval is a hundredth of the elapsed time, within these limits.
+    const INTERVAL: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(100));
+    let started = Instant::now();
+    let deadline = started + limit;
     loop {
         if let Some(status) = child.try_wait()? {
             return Ok(status);
@@ -127,7 +139,7 @@ fn wait(child: &mut Child, limit: Duration) -> anyhow::Result<ExitStatus> {
                 limit.as_secs()
             );
         }
-        std::thread::sleep(INTERVAL);
+        std::thread::sleep((started.elapsed() / 100).clamp(INTERVAL.0, INTERVAL.1));
     }
 }
 

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-use crate::command;
 use crate::progress::Progress;
+use crate::{command, folder};
 
 const INSTALLER: &str = "micromamba";
 /// For a download of 400 MB.
@@ -34,9 +34,7 @@ pub(crate) fn install(
         return Ok(folder);
     }
     progress.step(&format!("install {name}"), || {
-        if folder.exists() {
-            fs::remove_dir_all(&folder)?;
-        }
+        folder::remove(&folder)?;
         let mut create = Command::new(INSTALLER);
         create
             .args(["create", "--yes", "--quiet", "--override-channels"])

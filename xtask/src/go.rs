@@ -2,7 +2,7 @@
 //! sources change.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
@@ -11,6 +11,7 @@ use sha2::{Digest, Sha256};
 
 use crate::cluster::Layout;
 use crate::command::{output, run};
+use crate::folder;
 use crate::progress::Progress;
 
 /// Kubernetes needs about eight minutes on two idle cores, and much longer if they are busy.
@@ -236,7 +237,7 @@ fn digest(layout: &Layout, program: &Program) -> anyhow::Result<String> {
     let module = layout.modules().join(program.module);
     let mut files = vec![module.join("go.mod"), module.join("go.sum")];
     for folder in program.sources {
-        files.extend(go_files(&module.join(folder))?);
+        files.extend(folder::files(&module.join(folder), &["go"])?);
     }
     let mut digest = Sha256::new();
     for file in files {
@@ -249,20 +250,6 @@ fn digest(layout: &Layout, program: &Program) -> anyhow::Result<String> {
         .context("Kubernetes is built with Go; install Go 1.26 or newer")?;
     digest.update(compiler);
     Ok(format!("{:x}", digest.finalize()))
-}
-
-fn go_files(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    let entries =
-        fs::read_dir(folder).with_context(|| format!("failed to list {}", folder.display()))?;
-    let mut files = Vec::new();
-    for entry in entries {
-        let path = entry?.path();
-        if path.extension().is_some_and(|extension| extension == "go") {
-            files.push(path);
-        }
-    }
-    files.sort();
-    Ok(files)
 }
 
 /// Where the source of a dependency of a module is.

@@ -10,6 +10,7 @@ mod command;
 mod conda;
 mod delivery;
 mod down;
+mod folder;
 mod generate;
 mod go;
 mod images;

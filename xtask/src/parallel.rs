@@ -1,4 +1,4 @@
-//! Two pieces of work at the same time.
+//! Several pieces of work at the same time.
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -42,6 +42,14 @@ pub(crate) fn both<A, B: Send>(
         (Err((one, is_first)), Err((other, _))) => Err(if is_first { one } else { other }),
         (Err((error, _)), Ok(_)) | (Ok(_), Err((error, _))) => Err(error),
     }
+}
+
+/// As [`both`], with one piece of work for each item.
+pub(crate) fn each<T: Sync>(items: &[T], work: &(impl Fn(&T) -> Result<()> + Sync)) -> Result<()> {
+    let Some((first, others)) = items.split_first() else {
+        return Ok(());
+    };
+    both(|| work(first), || each(others, work)).map(drop)
 }
 
 /// Whether work that runs at the same time as this thread's has failed.

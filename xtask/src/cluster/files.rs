@@ -1,19 +1,9 @@
 //! Helper functions for files.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::Context;
-
-/// The paths in a directory. Empty if it does not exist.
-pub(crate) fn list(directory: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    if !directory.exists() {
-        return Ok(Vec::new());
-    }
-    fs::read_dir(directory)?
-        .map(|entry| Ok(entry?.path()))
-        .collect()
-}
 
 /// Replaces a file in one step. Readers see the old or the new content.
 pub(crate) fn write_atomically(path: &Path, content: &[u8]) -> anyhow::Result<()> {

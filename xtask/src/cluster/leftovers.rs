@@ -6,12 +6,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::Context;
-
-use super::files::{list, remove_if_present};
+use super::files::remove_if_present;
 use super::layout::{Layout, Node, RANGE};
 use super::{cgroup, mounts, network, process};
 use crate::command::output;
+use crate::folder::{self, list};
 
 const LIMIT: Duration = Duration::from_secs(10);
 /// The kubelet creates links to the logs of containers here. The path is not configurable.
@@ -40,10 +39,7 @@ pub(crate) fn remove_files(layout: &Layout) -> anyhow::Result<()> {
     ];
     let kubelets = Node::all().map(|node| layout.kubelet_dir(node));
     for directory in directories.into_iter().chain(kubelets) {
-        if directory.exists() {
-            fs::remove_dir_all(&directory)
-                .with_context(|| format!("failed to remove {}", directory.display()))?;
-        }
+        folder::remove(&directory)?;
     }
     if layout.kubeconfig().exists() {
         fs::remove_file(layout.kubeconfig())?;

@@ -14,10 +14,10 @@ use super::process::{self, Program};
 use super::record::{self, Record};
 use super::{bootstrap, cgroup, images, leftovers, mounts, network, packages, pki, sysctl};
 use crate::command::wait_until;
-use crate::go;
 use crate::parallel::both;
 use crate::progress::Progress;
 use crate::target::Target;
+use crate::{folder, go};
 
 /// Time for a component to end after SIGTERM. An API server without etcd would need minutes.
 const GRACE: Duration = Duration::from_secs(5);
@@ -130,9 +130,9 @@ fn start_control_plane(
         "check the control plane"
     };
     progress.step(step, || {
-        if fresh && layout.logs().exists() {
+        if fresh {
             // The logs belong to an earlier cluster. Tests read the audit log of this one.
-            fs::remove_dir_all(layout.logs())?;
+            folder::remove(&layout.logs())?;
         }
         ensure_running(layout, &components.etcd()?)?;
         ensure_running(layout, &components.apiserver()?)?;
@@ -210,7 +210,7 @@ fn remove_dead_containers(layout: &Layout, node: Node) -> anyhow::Result<()> {
     }
     leftovers::remove_shim_sockets(&state)?;
     mounts::unmount_below(&state)?;
-    fs::remove_dir_all(&state).with_context(|| format!("failed to remove {}", state.display()))
+    folder::remove(&state)
 }
 
 fn stop_control_plane(layout: &Layout) -> anyhow::Result<()> {

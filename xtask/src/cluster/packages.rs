@@ -32,9 +32,11 @@ pub(super) const OF_NODES: [Package; 13] = [
 ];
 /// For the tests of the runtimes and of Argo CD.
 pub(crate) const REDIS: Package = ("redis-server", "/usr/bin/redis-server");
+/// The keys that sign the package lists of Debian.
+pub(crate) const DEBIAN_KEYS: &str = "/usr/share/keyrings/debian-archive-keyring.gpg";
 /// For images.
 pub(crate) const OF_IMAGES: [Package; 2] = [
-    ("mmdebstrap", "/usr/bin/mmdebstrap"),
+    ("debian-archive-keyring", DEBIAN_KEYS),
     ("binutils", "/usr/bin/strip"),
 ];
 

@@ -8,6 +8,7 @@ use anyhow::Context;
 use serde::{Deserialize, Serialize};
 
 use super::files;
+use crate::folder;
 
 /// A process that `up` has started.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,7 +64,7 @@ impl Record {
 /// All records, sorted by name.
 pub(crate) fn all(directory: &Path) -> anyhow::Result<Vec<Record>> {
     let mut all = Vec::new();
-    for file in files::list(directory)? {
+    for file in folder::list(directory)? {
         if file
             .extension()
             .is_some_and(|extension| extension == "json")

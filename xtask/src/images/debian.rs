@@ -13,7 +13,7 @@ const MIRROR_VARIABLE: &str = "ORLOP_DEBIAN_MIRROR";
 /// apt only reads its configuration.
 const LIMIT: Duration = Duration::from_secs(20);
 
-/// The mirror's address for mmdebstrap.
+/// The mirror's address.
 ///
 /// # Errors
 /// apt's sources contain no mirror for this machine's Debian release.

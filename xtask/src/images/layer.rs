@@ -22,6 +22,16 @@ pub(super) struct Layer {
     pub(super) diff_id: String,
 }
 
+/// The content of a Debian package.
+#[derive(Debug)]
+pub(super) struct Package {
+    pub(super) name: String,
+    /// The control file, with version and dependencies.
+    pub(super) control: String,
+    /// A tar.
+    pub(super) files: Vec<u8>,
+}
+
 impl Layer {
     /// The layer with the repository's own files and programs.
     pub(super) fn of_files(definition: &Definition, programs: &Programs) -> Result<Self> {
@@ -39,16 +49,32 @@ impl Layer {
         tree.write()
     }
 
-    /// The layer with those files of a root filesystem that match `keep` and not `leave_out`. Links such as
-    /// `/bin` to `/usr/bin` are added.
-    pub(super) fn of_root_filesystem(
-        tar: impl Read,
+    /// The layer with those files of packages that match `keep` and not `leave_out`. Links such as `/bin`
+    /// to `/usr/bin` are added.
+    pub(super) fn of_packages(
+        packages: impl IntoIterator<Item = Result<Package>>,
         keep: &[Pattern],
         leave_out: &[Pattern],
     ) -> Result<Self> {
-        let mut tree = Tree::read(tar)?;
-        tree.0
-            .retain(|path, _| is_within(path, keep) && !is_within(path, leave_out));
+        let is_kept = |path: &Path| is_within(path, keep) && !is_within(path, leave_out);
+        let mut tree = Tree::default();
+        for package in packages {
+            let Package {
+                name,
+                control,
+                files,
+            } = package?;
+            let mut files =
+                Tree::read(&*files).with_context(|| format!("failed to read package {name}"))?;
+            // Vulnerability scanners read this file if there is no database of dpkg.
+            let status = Path::new("var/lib/dpkg/status.d").join(name);
+            files.insert(status, Node::file(control.into_bytes(), 0o644));
+            tree.0
+                .extend(files.0.into_iter().filter(|(path, _)| is_kept(path)));
+        }
+        if is_kept(Path::new("tmp")) {
+            tree.insert("tmp".into(), Node::Directory { mode: 0o1777 });
+        }
         for (link, target) in [
             ("bin", "usr/bin"),
             ("sbin", "usr/sbin"),
@@ -116,11 +142,8 @@ impl Tree {
     fn read(tar: impl Read) -> Result<Self> {
         let mut tree = Self::default();
         let mut archive = tar::Archive::new(tar);
-        for entry in archive
-            .entries()
-            .context("failed to read the root filesystem")?
-        {
-            let mut entry = entry.context("failed to read the root filesystem")?;
+        for entry in archive.entries()? {
+            let mut entry = entry?;
             let path = relative(&entry.path()?);
             if path.as_os_str().is_empty() {
                 continue;
@@ -222,7 +245,7 @@ fn read(path: &Path) -> Result<Vec<u8>> {
 mod tests {
     use super::*;
 
-    fn root_filesystem() -> Vec<u8> {
+    fn package() -> Package {
         let mut tar = tar::Builder::new(Vec::new());
         for (path, mode, time) in [
             ("./usr/bin/tool", 0o4755, 11),
@@ -242,7 +265,11 @@ mod tests {
         header.set_size(0);
         tar.append_link(&mut header, "./usr/bin/link", "./usr/bin/tool")
             .unwrap();
-        tar.into_inner().unwrap()
+        Package {
+            name: "tool".into(),
+            control: "Package: tool\n".into(),
+            files: tar.into_inner().unwrap(),
+        }
     }
 
     fn listing(layer: &Layer) -> Vec<String> {
@@ -271,7 +298,7 @@ mod tests {
     #[test]
     fn a_base_has_no_times_owners_and_set_user_id_bits() {
         let keep = ["usr/bin/*"].map(|text| Pattern::new(text).unwrap());
-        let layer = Layer::of_root_filesystem(&*root_filesystem(), &keep, &[]).unwrap();
+        let layer = Layer::of_packages([Ok(package())], &keep, &[]).unwrap();
         assert_eq!(
             listing(&layer),
             [
@@ -288,10 +315,19 @@ mod tests {
     }
 
     #[test]
+    fn a_base_has_a_writable_tmp_and_the_control_file_of_each_package() {
+        let keep = ["tmp", "var"].map(|text| Pattern::new(text).unwrap());
+        let listing = listing(&Layer::of_packages([Ok(package())], &keep, &[]).unwrap());
+        for line in ["d1777 0 0 tmp", "-644 0 0 var/lib/dpkg/status.d/tool"] {
+            assert!(listing.contains(&line.to_owned()), "{listing:?}");
+        }
+    }
+
+    #[test]
     fn a_star_matches_one_segment_and_a_directory_includes_its_content() {
         let keeps = |pattern: &str| {
             let keep = [Pattern::new(pattern).unwrap()];
-            let layer = Layer::of_root_filesystem(&*root_filesystem(), &keep, &[]).unwrap();
+            let layer = Layer::of_packages([Ok(package())], &keep, &[]).unwrap();
             listing(&layer)
                 .iter()
                 .any(|line| line.ends_with("usr/share/doc/tool/README"))
@@ -306,7 +342,7 @@ mod tests {
     fn exceptions_apply_to_the_content_of_kept_directories() {
         let patterns = |text| [Pattern::new(text).unwrap()];
         let (keep, leave_out) = (patterns("usr"), patterns("usr/share/*"));
-        let layer = Layer::of_root_filesystem(&*root_filesystem(), &keep, &leave_out).unwrap();
+        let layer = Layer::of_packages([Ok(package())], &keep, &leave_out).unwrap();
         let listing = listing(&layer);
         assert!(listing.iter().any(|line| line.ends_with("usr/bin/tool")));
         assert!(!listing.iter().any(|line| line.contains("usr/share")));
@@ -315,8 +351,8 @@ mod tests {
     #[test]
     fn the_same_files_give_the_same_layer() {
         let keep = [Pattern::new("usr").unwrap()];
-        let once = Layer::of_root_filesystem(&*root_filesystem(), &keep, &[]).unwrap();
-        let again = Layer::of_root_filesystem(&*root_filesystem(), &keep, &[]).unwrap();
+        let once = Layer::of_packages([Ok(package())], &keep, &[]).unwrap();
+        let again = Layer::of_packages([Ok(package())], &keep, &[]).unwrap();
         assert_eq!(once.diff_id, again.diff_id);
     }
 }

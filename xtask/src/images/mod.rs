@@ -6,6 +6,7 @@
 //! content. The same input therefore gives the same tag, and pods restart only if something in
 //! their image has changed.
 
+mod apt;
 mod archive;
 mod base;
 mod debian;

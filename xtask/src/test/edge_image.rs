@@ -8,6 +8,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use serde_json::Value;
 
+use crate::folder;
+
 /// Directories in which nginx writes as the user of the image.
 const WRITABLE: [&str; 2] = ["dev", "tmp"];
 
@@ -15,12 +17,7 @@ const WRITABLE: [&str; 2] = ["dev", "tmp"];
 pub(super) fn unpack(root: &Path) -> Result<PathBuf> {
     let archive = archive(&root.join("target/images/images.json"))?;
     let directory = root.join("target/test/edge");
-    if directory.exists() {
-        fs::remove_dir_all(&directory)
-            .with_context(|| format!("failed to remove {}", directory.display()))?;
-    }
-    fs::create_dir_all(&directory)
-        .with_context(|| format!("failed to create {}", directory.display()))?;
+    folder::create_empty(&directory)?;
     unpack_layers(&archive, &directory)
         .with_context(|| format!("failed to unpack {}", archive.display()))?;
     for name in WRITABLE {
