@@ -19,7 +19,7 @@ use crate::progress::Progress;
 use crate::{command, folder, parallel};
 
 /// Must be increased if this file creates another layer from the same definition.
-const FORMAT: u32 = 1;
+const FORMAT: u32 = 2;
 
 /// For unpacking one package.
 const LIMIT: Duration = Duration::from_mins(5);
@@ -46,12 +46,11 @@ pub(super) fn prepare(definitions: &[Definition], store: &Path, progress: Progre
         return Ok(());
     }
     packages::ensure(&packages::OF_IMAGES, progress)?;
-    let mirror = debian::mirror()?;
     let missing: Vec<_> = missing.into_iter().collect();
     parallel::each(&missing, &|(suite, bases)| {
         progress.step(&format!("unpack packages of Debian {suite}"), || {
             let folder = store.join("apt").join(suite);
-            let lists = Lists::download(&format!("deb {mirror} {suite} main\n"), &folder)?;
+            let lists = Lists::download(&debian::sources(suite, progress)?, &folder)?;
             for (directory, definition) in bases {
                 create(definition, &lists, directory)
                     .with_context(|| format!("failed to create the base of {}", definition.name))?;

@@ -1,4 +1,4 @@
-//! Finds the Debian mirror that this machine uses.
+//! Finds the Debian mirrors that this machine uses.
 
 use std::process::Command;
 use std::time::Duration;
@@ -6,20 +6,52 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 
 use crate::command;
+use crate::progress::Progress;
 
-/// The mirror for machines without a Debian mirror in apt's configuration.
+/// Variables that replace the mirrors in apt's configuration.
 const MIRROR_VARIABLE: &str = "ORLOP_DEBIAN_MIRROR";
+const SECURITY_VARIABLE: &str = "ORLOP_DEBIAN_SECURITY_MIRROR";
+
+/// The suite that gets security fixes only through a separate archive until its next point release.
+/// Testing and unstable get them as normal updates.
+const STABLE: &str = "trixie";
 
 /// apt only reads its configuration.
 const LIMIT: Duration = Duration::from_secs(20);
 
-/// The mirror's address.
+/// The `sources.list` of a suite. Prints a warning if it lacks the security archive.
 ///
 /// # Errors
 /// apt's sources contain no mirror for this machine's Debian release.
-pub(super) fn mirror() -> Result<String> {
-    if let Ok(mirror) = std::env::var(MIRROR_VARIABLE) {
-        return Ok(mirror);
+pub(super) fn sources(suite: &str, progress: Progress) -> Result<String> {
+    let main = mirror(MIRROR_VARIABLE, "")?.with_context(|| {
+        format!("apt's sources contain no Debian mirror; set {MIRROR_VARIABLE} to one")
+    })?;
+    let mut sources = source(&main, suite);
+    if suite == STABLE {
+        match mirror(SECURITY_VARIABLE, "-security")? {
+            Some(security) => sources += &source(&security, &format!("{suite}-security")),
+            None => progress.line(&format!(
+                "warning: images lack the security updates of Debian {suite}; set \
+                 {SECURITY_VARIABLE} to a mirror and remove target/images/base"
+            )),
+        }
+    }
+    Ok(sources)
+}
+
+/// A variable contains an address or a whole line of `sources.list`.
+fn source(mirror: &str, suite: &str) -> String {
+    if mirror.starts_with("deb ") {
+        return format!("{mirror}\n");
+    }
+    format!("deb {mirror} {suite} main\n")
+}
+
+/// The value of the variable, or else the mirror of this machine's release with the suffix.
+fn mirror(variable: &str, suffix: &str) -> Result<Option<String>> {
+    if let Ok(mirror) = std::env::var(variable) {
+        return Ok(Some(mirror));
     }
     let release =
         std::fs::read_to_string("/etc/os-release").context("failed to read /etc/os-release")?;
@@ -33,13 +65,11 @@ pub(super) fn mirror() -> Result<String> {
         ]),
         LIMIT,
     )?;
-    main_archive(&release, &targets).with_context(|| {
-        format!("apt's sources contain no Debian mirror; set {MIRROR_VARIABLE} to one")
-    })
+    Ok(site(&release, suffix, &targets))
 }
 
 /// The site with the component `main` of this machine's release. Additional repositories do not have it.
-fn main_archive(os_release: &str, targets: &str) -> Option<String> {
+fn site(os_release: &str, suffix: &str, targets: &str) -> Option<String> {
     let value = |key| {
         os_release
             .lines()
@@ -48,11 +78,11 @@ fn main_archive(os_release: &str, targets: &str) -> Option<String> {
     if value("ID")? != "debian" {
         return None;
     }
-    let codename = value("VERSION_CODENAME")?;
+    let wanted = [value("VERSION_CODENAME")?, suffix].concat();
     targets.lines().find_map(|line| {
         let mut words = line.split(' ');
         let (site, release, component) = (words.next()?, words.next()?, words.next()?);
-        (release == codename && component == "main").then(|| site.to_owned())
+        (release == wanted && component == "main").then(|| site.to_owned())
     })
 }
 
@@ -66,23 +96,33 @@ mod tests {
                            https://mirror.example/debian stable main\n";
 
     #[test]
-    fn the_mirror_serves_the_machines_own_release() {
-        let release = "ID=debian\nVERSION_CODENAME=stable\n";
-        assert_eq!(
-            main_archive(release, TARGETS).as_deref(),
-            Some("https://mirror.example/debian")
-        );
+    fn the_mirrors_serve_the_machines_own_release() {
+        let site = |suffix| site("ID=debian\nVERSION_CODENAME=stable\n", suffix, TARGETS).unwrap();
+        assert_eq!(site(""), "https://mirror.example/debian");
+        assert_eq!(site("-security"), "https://mirror.example/security");
     }
 
     #[test]
     fn a_mirror_of_another_distribution_or_release_is_not_used() {
-        assert_eq!(
-            main_archive("ID=ubuntu\nVERSION_CODENAME=stable\n", TARGETS),
-            None
-        );
-        assert_eq!(
-            main_archive("ID=debian\nVERSION_CODENAME=testing\n", TARGETS),
-            None
-        );
+        for release in [
+            "ID=ubuntu\nVERSION_CODENAME=stable\n",
+            "ID=debian\nVERSION_CODENAME=testing\n",
+        ] {
+            assert_eq!(site(release, "", TARGETS), None);
+        }
+    }
+
+    #[test]
+    fn a_mirror_is_an_address_or_a_whole_line() {
+        let line = "deb https://mirror.example sid main";
+        for mirror in ["https://mirror.example", line] {
+            assert_eq!(source(mirror, "sid"), format!("{line}\n"));
+        }
+    }
+
+    #[test]
+    fn the_suite_with_a_security_archive_is_one_of_the_images() {
+        let versions = include_str!("../../../runtime-services/images/versions.toml");
+        assert!(versions.contains(&format!("\n[{STABLE}]\n")));
     }
 }
