@@ -214,7 +214,7 @@ mod tests {
 
     /// Starts a server that answers each request with these bytes.
     async fn server(bytes: &'static [u8]) -> Address {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let listener = listen().await;
         let at = address(&listener);
         tokio::spawn(async move {
             loop {
@@ -226,6 +226,12 @@ mod tests {
             }
         });
         at
+    }
+
+    /// No other test gets the port when the listener is closed.
+    async fn listen() -> TcpListener {
+        let address = orlop_ports::free_address().unwrap();
+        TcpListener::bind(address).await.unwrap()
     }
 
     fn address(listener: &TcpListener) -> Address {
@@ -247,13 +253,13 @@ mod tests {
         for bytes in [UNAVAILABLE, settings] {
             assert_eq!(reach(&server(bytes).await, 3).await, Ok(()));
         }
-        let gone = address(&TcpListener::bind("127.0.0.1:0").await.unwrap());
+        let gone = address(&listen().await);
         assert!(reach(&gone, 3).await.is_err());
     }
 
     #[tokio::test]
     async fn a_service_without_http_need_not_answer() {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let listener = listen().await;
         let at = Address {
             path: String::new(),
             ..address(&listener)

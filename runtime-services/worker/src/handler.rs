@@ -381,8 +381,9 @@ mod tests {
 
     #[tokio::test]
     async fn a_request_without_a_connection_uses_up_no_attempt() {
-        let listener = TcpListener::bind(("127.0.0.1", 0)).await.unwrap();
-        let url = format!("http://{}/jobs", listener.local_addr().unwrap());
+        let address = orlop_ports::free_address().unwrap();
+        let listener = TcpListener::bind(address).await.unwrap();
+        let url = format!("http://{address}/jobs");
         let handler = Handler::new(&settings(&url));
         assert_eq!(handler.connect().await, Ok(()));
         drop(listener);

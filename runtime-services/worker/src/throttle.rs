@@ -127,9 +127,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_unavailable_handler_gets_one_job_when_it_accepts_connections_again() {
-        let listener = TcpListener::bind(("127.0.0.1", 0)).await.unwrap();
-        let address = listener.local_addr().unwrap();
-        drop(listener);
+        let address = orlop_ports::free_address().unwrap();
         let mut throttle = throttle(&format!("http://{address}/jobs"));
         assert_eq!(throttle.prefetch(), PREFETCH);
         throttle.observe(HandlerState::Unavailable(Duration::ZERO));
