@@ -35,6 +35,22 @@ fn the_operator_does_nothing_after_the_formation() {
 }
 
 #[test]
+fn an_unfinished_handshake_is_not_reported_as_a_lost_node() {
+    const UNUSED_ADDRESS: u8 = 250;
+    let mut simulation = formed();
+    let process = simulation.cluster.nodes[0].process.as_mut().unwrap();
+    process
+        .meeting
+        .insert(UNUSED_ADDRESS, simulation.cluster.now);
+    let reported = (0..50).find_map(|_| {
+        simulation.tick().unwrap();
+        cause(&simulation)
+    });
+    assert_eq!(reported, Some(CacheCause::Connecting));
+    simulation.until_ready(30_000).unwrap();
+}
+
+#[test]
 fn a_cache_recovers_if_all_pods_are_deleted_at_once() {
     let mut simulation = formed();
     for at in 0..simulation.cluster.nodes.len() {

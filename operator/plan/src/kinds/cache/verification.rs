@@ -34,6 +34,11 @@ pub(super) fn verify(cluster: &ClusterView<'_>) -> Result<(), Pending> {
     }
     let count = cluster.live.len();
     for node in &cluster.live {
+        let has_flag = |flag| node.view.members.values().any(|member| member.is(flag));
+        // A node lists an unfinished handshake as an additional member.
+        if has_flag(Flag::Handshake) {
+            return Err(CacheCause::Connecting.into());
+        }
         if node.view.members.len() != count {
             return Err(CacheCause::RemovingLostNodes.into());
         }
@@ -42,7 +47,6 @@ pub(super) fn verify(cluster: &ClusterView<'_>) -> Result<(), Pending> {
         if !is_leader && !node.is_synced_replica() {
             return Err(CacheCause::AttachingReplicas { shard }.into());
         }
-        let has_flag = |flag| node.view.members.values().any(|member| member.is(flag));
         if !node.view.serves || has_flag(Flag::Suspected) || has_flag(Flag::Failed) {
             return Err(CacheCause::Converging.into());
         }
