@@ -42,7 +42,7 @@ pub(crate) fn bytes(
         .with_context(|| format!("failed to start {name}"))?;
     let output = collect(child, input, limit).with_context(|| format!("failed to run {name}"))?;
     if !output.status.success() {
-        let errors = String::from_utf8_lossy(&output.stderr);
+        let errors = without_credentials(&String::from_utf8_lossy(&output.stderr));
         bail!("{name} failed ({}): {}", output.status, errors.trim());
     }
     Ok(output.stdout)
@@ -159,7 +159,22 @@ fn describe(command: &Command) -> String {
         .take(WORDS)
         .map(|word| word.to_string_lossy())
         .collect();
-    format!("`{}`", shown.join(" "))
+    format!("`{}`", without_credentials(&shown.join(" ")))
+}
+
+/// Replaces the user and the password of each URL. apt prints those of a mirror in its errors.
+fn without_credentials(text: &str) -> String {
+    let mut parts = text.split("://");
+    let mut masked = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let authority = part
+            .split(|it: char| it == '/' || it.is_whitespace())
+            .next();
+        let at = authority.and_then(|authority| authority.rfind('@'));
+        masked.push_str(if at.is_some() { "://***" } else { "://" });
+        masked.push_str(&part[at.unwrap_or(0)..]);
+    }
+    masked
 }
 
 #[cfg(test)]
@@ -190,6 +205,20 @@ mod tests {
             text.contains("no such thing") && text.contains('3'),
             "{text}"
         );
+    }
+
+    #[test]
+    fn the_error_contains_no_credentials_of_a_url() {
+        let script = |login: &str| {
+            let urls = format!("http://{login}@a.example/b@v1 http://c.example d@e");
+            (format!("echo {urls} >&2; exit 1"), urls)
+        };
+        let (shown, printed) = script("***");
+        for login in ["user:password", "token", "user@team:pä%2Fss"] {
+            let error = run(&mut shell(&script(login).0), LIMIT).unwrap_err();
+            let expected = format!("`sh -c {shown}` failed (exit status: 1): {printed}");
+            assert_eq!(error.to_string(), expected);
+        }
     }
 
     #[test]
