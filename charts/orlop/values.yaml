@@ -4,21 +4,21 @@ replicas: 1
 
 images:
   # -- Image of the operator.
-  operator: orlop.dev/orlop-operator:0.1.0
+  operator: orlop.dev/orlop-operator:0.2.0
   # -- Image of the nginx in front of applications with routes.
-  edge: orlop.dev/orlop-edge:0.1.0
+  edge: orlop.dev/orlop-edge:0.2.0
   # -- Image of DatabaseTiers that declare no image.
-  postgres: orlop.dev/orlop-postgres:0.1.0
+  postgres: orlop.dev/orlop-postgres:0.2.0
   # -- Image of BrokerTiers that declare no image.
-  rabbitmq: orlop.dev/orlop-rabbitmq:0.1.0
+  rabbitmq: orlop.dev/orlop-rabbitmq:0.2.0
   # -- Image of CacheTiers that declare no image.
-  valkey: orlop.dev/orlop-valkey:0.1.0
+  valkey: orlop.dev/orlop-valkey:0.2.0
   # -- Image of the worker runtime.
-  worker: orlop.dev/orlop-worker:0.1.0
+  worker: orlop.dev/orlop-worker:0.2.0
   # -- Image of the API runtime.
-  api: orlop.dev/orlop-api:0.1.0
+  api: orlop.dev/orlop-api:0.2.0
   # -- Image of the proxies of CacheTiers that declare no image for them.
-  cache: orlop.dev/orlop-cache:0.1.0
+  cache: orlop.dev/orlop-cache:0.2.0
   # -- Always, IfNotPresent or Never, for the operator's pod.
   pullPolicy: IfNotPresent
   # -- Names of Secrets in the release's namespace with credentials for the operator's registry.
