@@ -19,9 +19,11 @@ pub enum Reason {
     PodsForbidden,
     ImagePullFailed,
     ConfigMissing,
+    CertificateInvalid,
     DataConflict,
     TooFewZones,
     ResizeBlocked,
+    VolumeInUse,
     VolumePending,
     Unschedulable,
     DiskFull,
@@ -41,6 +43,7 @@ pub enum Reason {
     ReleaseHeld,
     StatisticsMissing,
     MetricsMissing,
+    CertificateExpiring,
     DependencyNotReady,
     Degraded,
     Forming,
@@ -53,7 +56,7 @@ pub enum Reason {
 }
 
 impl Reason {
-    pub const ALL: [Self; 38] = [
+    pub const ALL: [Self; 41] = [
         Self::NameTaken,
         Self::InvalidSpec,
         Self::ApplyFailed,
@@ -61,9 +64,11 @@ impl Reason {
         Self::PodsForbidden,
         Self::ImagePullFailed,
         Self::ConfigMissing,
+        Self::CertificateInvalid,
         Self::DataConflict,
         Self::TooFewZones,
         Self::ResizeBlocked,
+        Self::VolumeInUse,
         Self::VolumePending,
         Self::Unschedulable,
         Self::DiskFull,
@@ -83,6 +88,7 @@ impl Reason {
         Self::ReleaseHeld,
         Self::StatisticsMissing,
         Self::MetricsMissing,
+        Self::CertificateExpiring,
         Self::DependencyNotReady,
         Self::Degraded,
         Self::Forming,
@@ -104,9 +110,11 @@ impl Reason {
             Self::PodsForbidden => "PodsForbidden",
             Self::ImagePullFailed => "ImagePullFailed",
             Self::ConfigMissing => "ConfigMissing",
+            Self::CertificateInvalid => "CertificateInvalid",
             Self::DataConflict => "DataConflict",
             Self::TooFewZones => "TooFewZones",
             Self::ResizeBlocked => "ResizeBlocked",
+            Self::VolumeInUse => "VolumeInUse",
             Self::VolumePending => "VolumePending",
             Self::Unschedulable => "Unschedulable",
             Self::DiskFull => "DiskFull",
@@ -126,6 +134,7 @@ impl Reason {
             Self::ReleaseHeld => "ReleaseHeld",
             Self::StatisticsMissing => "StatisticsMissing",
             Self::MetricsMissing => "MetricsMissing",
+            Self::CertificateExpiring => "CertificateExpiring",
             Self::DependencyNotReady => "DependencyNotReady",
             Self::Degraded => "Degraded",
             Self::Forming => "Forming",
@@ -157,6 +166,9 @@ impl Reason {
             }
             Self::ImagePullFailed => "the image cannot be pulled",
             Self::ConfigMissing => "a Secret, a ConfigMap or one of their keys does not exist",
+            Self::CertificateInvalid => {
+                "a Secret of `edge.tls` has a certificate that the edge cannot use, or one that has expired"
+            }
             Self::DataConflict => {
                 "the volumes of a cache contain data that does not belong together"
             }
@@ -166,6 +178,7 @@ impl Reason {
             Self::ResizeBlocked => {
                 "a cache serves requests, but cannot change to the declared number of shards"
             }
+            Self::VolumeInUse => "a volume for one writer is in use by a pod of another workload",
             Self::VolumePending => "a volume cannot be created, bound or attached",
             Self::Unschedulable => {
                 "no node has enough free resources for a pod or meets its constraints"
@@ -201,6 +214,7 @@ impl Reason {
             Self::MetricsMissing => {
                 "the CPU usage of the replicas is unknown, so their number does not change"
             }
+            Self::CertificateExpiring => "a certificate of the edge expires soon",
             Self::DependencyNotReady => "a required component is not ready",
             Self::Degraded => "requests are answered, but a copy of the data is missing",
             Self::Forming => "the nodes of a cache are being joined to a cluster",
@@ -230,11 +244,15 @@ impl Reason {
             Self::ConfigMissing => {
                 "create the missing object or key, or correct the reference to it"
             }
+            Self::CertificateInvalid => {
+                "store a valid certificate with its own key in the named Secret"
+            }
             Self::DataConflict => "delete the volume that does not belong to the others",
             Self::TooFewZones => {
                 "declare 3 or at least 5 shards, add zones, or set `zoneMajority: Allow`"
             }
             Self::ResizeBlocked => "raise `memory`, or set `shards` to its earlier value",
+            Self::VolumeInUse => "stop the named workload, or give each workload its own volume",
             Self::VolumePending => {
                 "check the storage class and its capacity, and that the volume's zone has nodes"
             }
@@ -276,6 +294,7 @@ impl Reason {
             Self::MetricsMissing => {
                 "install metrics-server or check it; the number changes again when it answers"
             }
+            Self::CertificateExpiring => "renew the certificate in the named Secret",
             Self::DependencyNotReady => "check the named component",
             Self::Degraded => "wait, and check the named node if this lasts",
             Self::AwaitingPromotion => "run `orlop release promote`, or `orlop release abort`",
@@ -317,6 +336,7 @@ impl Reason {
                 | Self::ConfigMissing
                 | Self::TooFewZones
                 | Self::ResizeBlocked
+                | Self::VolumeInUse
                 | Self::VolumePending
                 | Self::Unschedulable
                 | Self::DiskFull
