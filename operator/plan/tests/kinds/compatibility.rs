@@ -1,13 +1,21 @@
-//! An upgrade from the first release changes nothing that runs or holds data.
+//! An upgrade from a released commit changes nothing that runs or holds data.
 
 use orlop_plan::{Kind, labels};
 use serde_json::{Value, json};
 
 use crate::released::ReleasedCluster;
 
+const RECORDINGS: [&str; 4] = [
+    "02d7708/kinds",
+    "02d7708/shop",
+    "ad57d67/programs",
+    "ad57d67/shop",
+];
+
 /// Kinds that start pods. A new ControllerRevision is a new revision.
-const STARTING_PODS: [Kind; 4] = [
+const STARTING_PODS: [Kind; 5] = [
     Kind::ControllerRevision,
+    Kind::CronJob,
     Kind::Deployment,
     Kind::Job,
     Kind::StatefulSet,
@@ -26,8 +34,8 @@ const SENTENCES_AND_TIMES: [&str; 7] = [
 ];
 
 #[test]
-fn an_upgrade_restarts_and_deletes_nothing_and_releases_no_revision() {
-    for recording in ["shop", "kinds"] {
+fn an_upgrade_restarts_and_deletes_nothing_releases_no_revision_and_runs_no_job() {
+    for recording in RECORDINGS {
         let released = ReleasedCluster::read(recording);
         let mut upgraded = released.clone();
         upgraded.reconcile();
@@ -48,7 +56,7 @@ fn a_pod_template_that_an_upgrade_would_change_is_found() {
         },
     ];
     for edit in edits {
-        let mut released = ReleasedCluster::read("kinds");
+        let mut released = ReleasedCluster::read("02d7708/kinds");
         released.edit(Kind::StatefulSet, edit);
         let mut upgraded = released.clone();
         upgraded.reconcile();
@@ -65,8 +73,29 @@ fn a_pod_template_that_an_upgrade_would_change_is_found() {
 }
 
 #[test]
+fn a_job_or_a_revision_that_an_upgrade_would_start_is_found() {
+    let released = ReleasedCluster::read("ad57d67/programs");
+    for (kind, field, started) in [
+        (Kind::AppPlatform, "/spec/jobs/0/image", "Job/site-import"),
+        (Kind::ConfigMap, "/data/level", "Deployment/site-web-"),
+    ] {
+        let mut upgraded = released.clone();
+        upgraded.edit(kind, |object| {
+            let is_copy = object["immutable"] == true;
+            if let Some(value) = object.pointer_mut(field).filter(|_| !is_copy) {
+                *value = json!("changed");
+            }
+        });
+        upgraded.reconcile();
+        let found = changes(&released, &upgraded);
+        let is_found = found.iter().any(|change| change.starts_with(started));
+        assert!(is_found, "{field}: {found:#?}");
+    }
+}
+
+#[test]
 fn a_tier_keeps_its_rendering_if_a_policy_has_changed_its_pods() {
-    let mut cluster = ReleasedCluster::read("kinds");
+    let mut cluster = ReleasedCluster::read("02d7708/kinds");
     cluster.edit(Kind::StatefulSet, |set| {
         set["spec"]["template"]["spec"]["containers"][0]["image"] = json!("mirror.example/a:1");
     });
@@ -76,7 +105,7 @@ fn a_tier_keeps_its_rendering_if_a_policy_has_changed_its_pods() {
 
 #[test]
 fn a_tier_gets_the_newest_rendering_when_its_pods_start_anyway() {
-    let released = ReleasedCluster::read("kinds");
+    let released = ReleasedCluster::read("02d7708/kinds");
     let mut unchanged = released.clone();
     unchanged.reconcile();
     assert_eq!(renderings(&unchanged), [""; 5]);
@@ -122,7 +151,11 @@ fn changes(released: &ReleasedCluster, upgraded: &ReleasedCluster) -> Vec<String
         };
         let has_status = before.status().is_some();
         let (mut before, after) = (before.to_value().unwrap(), after.to_value().unwrap());
-        for field in fixed_fields(name.kind, &before) {
+        // With another UID, the object was deleted and created again.
+        for field in ["/metadata/uid"]
+            .iter()
+            .chain(fixed_fields(name.kind, &before))
+        {
             if before.pointer(field) != after.pointer(field) {
                 changes.push(format!("{name}{field} has changed"));
             }
@@ -146,6 +179,7 @@ fn changes(released: &ReleasedCluster, upgraded: &ReleasedCluster) -> Vec<String
 /// Fields of which no part may change.
 fn fixed_fields(kind: Kind, object: &Value) -> &'static [&'static str] {
     let name = object["metadata"]["name"].as_str().unwrap();
+    let owner = object["metadata"]["labels"][labels::OWNER_KIND].as_str();
     match kind {
         Kind::StatefulSet => &[
             "/spec/replicas",
@@ -153,12 +187,17 @@ fn fixed_fields(kind: Kind, object: &Value) -> &'static [&'static str] {
             "/spec/template",
             "/spec/volumeClaimTemplates",
         ],
-        // An upgrade replaces the pods of the edge one by one.
-        Kind::Deployment if object["metadata"]["labels"][labels::OWNER_KIND] == "AppPlatform" => {
+        // An upgrade replaces the pods of the edge and of a cache's proxy one by one.
+        Kind::Deployment if matches!(owner, Some("AppPlatform" | "CacheTier")) => {
             &["/spec/replicas", "/spec/selector"]
         }
         Kind::Deployment => &["/spec/replicas", "/spec/selector", "/spec/template"],
         Kind::ControllerRevision => &["/data", "/revision"],
+        // Kubernetes starts a run at once if a new schedule has a time since the last run.
+        Kind::CronJob => &["/spec/schedule", "/spec/timeZone"],
+        Kind::Job => &["/spec/template"],
+        Kind::PersistentVolumeClaim => &["/spec"],
+        Kind::ConfigMap | Kind::Secret if object["immutable"] == true => &["/data"],
         Kind::Service => &["/spec/selector"],
         Kind::Secret if name.ends_with("-auth") || name.ends_with("-binding") => &["/data"],
         _ => &[],

@@ -8,9 +8,8 @@ use k8s_openapi::{
     api::{core::v1::Pod, discovery::v1::EndpointSlice},
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
-use orlop_crds::CommonStatus;
 use orlop_plan::{
-    Action, Answer, Entropy, Images, Kind, Object, ObjectName, Observed, Plan, Reconcile,
+    Action, Answer, Entropy, Images, Kind, Object, ObjectName, Observed, Owner, Plan, Reconcile,
     Reconciler, Settings, Snapshot, Snapshots, Sources, ValkeyNode, Write,
     broker::{
         BrokerReading, History, QueueStatistics,
@@ -44,6 +43,7 @@ pub(crate) struct ReleasedCluster {
 }
 
 impl ReleasedCluster {
+    /// `recording` is `COMMIT/NAMESPACE`.
     pub(crate) fn read(recording: &str) -> Self {
         let path = format!("tests/fixtures/released/{recording}.jsonl");
         let mut cluster = Self::default();
@@ -142,39 +142,37 @@ impl ReleasedCluster {
         reconciler.plan(&self.observe(object, &reconciler), now())
     }
 
+    /// Reads what the controller reads.
     fn observe<K: Reconcile>(&self, object: &K, reconciler: &Reconciler<'_, K>) -> Observed {
-        let uid = object.meta().uid.as_deref().unwrap();
-        let is_owned = |metadata: &ObjectMeta| owners::uids(metadata).any(|owner| owner == uid);
-        let children = self.objects.values();
-        let children = children
-            .filter(|child| K::CHILDREN.contains(&child.kind()) && is_owned(child.metadata()));
+        let metadata = object.meta();
+        let owner = Owner {
+            kind: Kind::parse(&K::kind(&())).unwrap().as_str(),
+            name: metadata.name.as_deref().unwrap(),
+            namespace: metadata.namespace.as_deref().unwrap(),
+            uid: metadata.uid.as_deref().unwrap(),
+        };
+        let is_owned = |metadata: &ObjectMeta| owners::uids(metadata).any(|uid| uid == owner.uid);
+        let children = self.objects.values().filter(|child| {
+            let is_watched = !matches!(child.kind(), Kind::PersistentVolumeClaim | Kind::Secret);
+            is_watched && K::CHILDREN.contains(&child.kind()) && is_owned(child.metadata())
+        });
         let pods = self.pods.iter().filter(|pod| is_owned(&pod.metadata));
         let endpoint_slices = self.endpoint_slices.iter();
         let endpoint_slices = endpoint_slices.filter(|slice| is_owned(&slice.metadata));
         let mut observed = Observed {
-            children: children.cloned().collect(),
             pods: pods.cloned().collect(),
             endpoint_slices: endpoint_slices.cloned().collect(),
             entropy: Entropy::new([7; 32]),
-            ..Observed::default()
+            ..Observed::of_owner(children.cloned(), &owner)
         };
-        for name in reconciler.secrets() {
-            let secret = self.objects.get(&ObjectName::new(Kind::Secret, &name));
-            if let Some(Object::Secret(secret)) = secret {
-                observed.secrets.push(*secret.clone());
-            }
+        let read = |name: ObjectName| self.objects.get(&name).cloned();
+        for object in reconciler.references().into_iter().filter_map(read) {
+            observed.add(object, &owner);
         }
-        for name in reconciler.references() {
-            let Some(object) = self.objects.get(&name) else {
-                continue;
-            };
-            if object.status().is_some_and(CommonStatus::is_ready) {
-                observed.ready.insert(name.clone());
-            }
-            if let Object::BrokerTier(broker) = object {
-                observed.brokers.push(*broker.clone());
-            }
-            observed.existing.insert(name);
+        let mut unwatched = reconciler.unwatched(&observed);
+        unwatched.extend(reconciler.recorded_secrets());
+        for object in unwatched.into_iter().filter_map(read) {
+            observed.add(object, &owner);
         }
         observed.snapshots = self.snapshots(reconciler.sources(&observed));
         observed
