@@ -14,7 +14,7 @@ use k8s_openapi::api::{
 };
 use orlop_crds::{Reason, RootCause};
 
-use self::probes::probe_failure;
+use self::probes::{probe_failure, sidecar_probe};
 use crate::{
     Observed,
     kube::{quota, termination_message::last_line, text::shorten},
@@ -32,7 +32,11 @@ impl Cause {
     /// The root cause of a component, with the failing object.
     pub(crate) fn at(self, component: &str, object: &impl fmt::Display) -> RootCause {
         let Self { reason, message } = self;
-        let fix = quota::fix(&message).filter(|_| reason == Reason::QuotaExceeded);
+        let fix = match reason {
+            Reason::QuotaExceeded => quota::fix(&message),
+            _ if reason.is_transient() => fix_beyond_waiting(&message).map(str::to_owned),
+            _ => None,
+        };
         RootCause {
             reason,
             component: component.to_owned(),
@@ -43,11 +47,25 @@ impl Cause {
     }
 }
 
+/// End of the message about a Job with a failed attempt that has attempts left.
+pub(crate) const RETRIED: &str = "; it is retried";
+
+/// Fix of a state that can end by itself, but in which something has failed already.
+fn fix_beyond_waiting(message: &str) -> Option<&'static str> {
+    if message.ends_with(RETRIED) {
+        Some("read the log of the Job and correct the cause; a retry only helps if it is temporary")
+    } else if message.starts_with(probes::STARTING) {
+        Some("if the program has finished its start, correct `port` or `probes`; otherwise wait")
+    } else {
+        None
+    }
+}
+
 /// Longest quoted message of the cluster.
 const QUOTED_CHARS_MAX: usize = 400;
 
 /// The most severe cause that a Deployment, its pods and the events of their controllers show.
-/// `None` while the pods are only starting.
+/// While the pods are only starting, it is `None` or has the reason `Starting`.
 pub(crate) fn diagnose(
     deployment: Option<&Deployment>,
     pods: &[&Pod],
@@ -117,8 +135,9 @@ fn diagnose_pod(
     });
     let further = status.init_container_statuses.iter().flatten();
     let further = further.filter(|status| !status.ready).filter_map(|status| {
-        let Cause { reason, message } =
-            diagnose_waiting(status).or_else(|| crash_loop(status, now))?;
+        let Cause { reason, message } = diagnose_waiting(status)
+            .or_else(|| sidecar_probe(pod, status, now))
+            .or_else(|| crash_loop(status, now))?;
         let message = format!("container '{}': {message}", status.name);
         Some(Cause { reason, message })
     });
@@ -236,12 +255,13 @@ const RECOVERED_AFTER: SignedDuration = SignedDuration::from_mins(10);
 
 /// Whether the container has been running for this time.
 fn has_run_for(status: &ContainerStatus, time: SignedDuration, now: Timestamp) -> bool {
-    let running = status
-        .state
-        .as_ref()
-        .and_then(|state| state.running.as_ref());
-    let started = running.and_then(|running| running.started_at.as_ref());
-    started.is_some_and(|started| now.duration_since(started.0) >= time)
+    started_at(status).is_some_and(|started| now.duration_since(started) >= time)
+}
+
+/// Start of a container that runs.
+fn started_at(status: &ContainerStatus) -> Option<Timestamp> {
+    let running = status.state.as_ref()?.running.as_ref()?;
+    Some(running.started_at.as_ref()?.0)
 }
 
 fn last_termination(status: &ContainerStatus) -> Option<&ContainerStateTerminated> {

@@ -33,7 +33,10 @@ use orlop_crds::{
 use super::{build, first_start, pod, validate::ValidatedService};
 use crate::{
     Kind, ObjectName, Observed,
-    kube::{diagnosis::Cause, labels},
+    kube::{
+        diagnosis::{Cause, RETRIED},
+        labels,
+    },
     program::job,
     release::{
         self, Decision, Migration, MigrationRequest, Migrations,
@@ -262,10 +265,15 @@ pub(super) fn cause(
     let waits_for = request.and_then(|request| waits_for(service, request, observed));
     let job = existing_job(service, observed);
     let cause = match (waits_for, job) {
-        (Some(waits_for), _) => cause(
-            Reason::Migrating,
-            format!("the migration waits for {waits_for}"),
-        ),
+        (Some(waits_for), _) => {
+            let data_service = first_start::unready_data_service(service, observed);
+            let reason = if data_service.as_ref() == Some(&waits_for) {
+                Reason::DependencyNotReady
+            } else {
+                Reason::Migrating
+            };
+            cause(reason, format!("the migration waits for {waits_for}"))
+        }
         (None, None) => cause(
             Reason::Migrating,
             "the migration is about to start".to_owned(),
@@ -275,7 +283,7 @@ pub(super) fn cause(
             Some(Ok(())) => cause(Reason::Migrating, "the migration has succeeded".to_owned()),
             None => job::blocking_cause(job, observed, now).unwrap_or_else(|| {
                 let progress = match job::last_failure(job, observed) {
-                    Some(why) => format!("the migration {why}; it is retried"),
+                    Some(why) => format!("the migration {why}{RETRIED}"),
                     None => "the migration is running".to_owned(),
                 };
                 cause(Reason::Migrating, progress)

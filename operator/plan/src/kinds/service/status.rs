@@ -15,9 +15,10 @@ use super::{build, job_checks, migration, validate::ValidatedService};
 use crate::{
     ConditionUpdate, Kind, Notice, NoticeLevel, ObjectName, Observed, Readiness, Reconcile as _,
     kube::{
-        diagnosis::{self, Cause},
+        diagnosis::{self, Cause, RETRIED},
         labels,
     },
+    program::job,
     release::{Decision, Traffic, messages, pods_of, revision::Revision},
 };
 
@@ -38,6 +39,8 @@ pub(super) struct View<'a> {
     replicas_min: i32,
     /// Whether requests reach the goal.
     served: bool,
+    /// Whether the Service selects the active revision, and that has a ready replica.
+    active_answers: bool,
     /// Why a quota prevents further pods.
     missing_quota: Option<Cause>,
 }
@@ -69,16 +72,12 @@ impl<'a> View<'a> {
         let instead = hold.and_then(|hold| Revision::parse(&hold.instead));
         let goal = instead.unwrap_or_else(|| service.revision.clone());
         let phase = decision.record.release.as_ref().map(|it| it.phase);
-        let is_selected = observed
-            .service(&service.name)
-            .and_then(|object| {
-                let selector = object.spec.as_ref()?.selector.as_ref()?;
-                selector.get(labels::REVISION)
-            })
-            .is_some_and(|revision| revision == goal.as_str());
+        let is_selected = build::selected(service, observed).as_ref() == Some(&decision.select);
+        let active_size = size(&decision.select).unwrap_or_default();
         Self {
             goal_size: size(&goal),
-            active_size: size(&decision.select).unwrap_or_default(),
+            active_size,
+            active_answers: is_selected && active_size.ready > 0,
             replicas_min: scale.map_or(decision.needed, CpuScale::min),
             served: is_selected
                 && decision.select == goal
@@ -151,7 +150,7 @@ impl<'a> View<'a> {
             return worse.into();
         }
         let active = &self.decision.select;
-        if !self.served && *active != self.goal && self.active_size.ready > 0 {
+        if !self.served && *active != self.goal && self.active_answers {
             let remark = format!("; revision {active} is still served");
             return Readiness::from(cause).with_remark(&remark);
         }
@@ -219,6 +218,8 @@ impl<'a> View<'a> {
         let (reason, message) = if self.phase() == Some(ReleasePhase::Gated) {
             let message = "it is ready and waits to be promoted";
             (Reason::AwaitingPromotion, message.to_owned())
+        } else if self.phase() == Some(ReleasePhase::Checking) {
+            (Reason::Progressing, self.checks())
         } else if self.has_enough_replicas() {
             let message = "its replicas are ready, and requests will reach them soon";
             (Reason::Progressing, message.to_owned())
@@ -226,6 +227,19 @@ impl<'a> View<'a> {
             (Reason::Starting, self.replica_count())
         };
         Cause { reason, message }
+    }
+
+    /// Why the checks before the switch have not passed yet.
+    fn checks(&self) -> String {
+        let observed = self.observed;
+        let jobs = observed
+            .jobs()
+            .filter(|it| job::result(it, observed).is_none());
+        let failure = jobs.filter_map(|it| job::last_failure(it, observed)).min();
+        failure.map_or_else(
+            || "its checks have not passed yet".to_owned(),
+            |why| format!("the Job of a check {why}{RETRIED}"),
+        )
     }
 
     /// Conditions that only services have, and `Reconciling` while an old revision drains.
@@ -250,16 +264,21 @@ impl<'a> View<'a> {
     fn released(&self, readiness: &Readiness) -> ConditionUpdate {
         let (active, declared) = (&self.decision.select, &self.service.revision);
         let hold = self.decision.record.hold.as_ref();
+        let state = if self.active_answers {
+            "is served"
+        } else {
+            "is active, but gets no requests"
+        };
         let (reason, message) = if let Some(hold) = hold {
             let message = format!("revision {} is held back", hold.revision);
             (Reason::ReleaseHeld, message)
         } else if self.served {
-            (Reason::Available, format!("revision {active} is served"))
+            (Reason::Available, format!("revision {active} {state}"))
         } else if active == declared {
-            let message = format!("revision {active} will be served soon");
+            let message = format!("revision {active} is not served yet");
             (Reason::Progressing, message)
         } else {
-            let message = format!("revision {active} is served, {declared} is declared");
+            let message = format!("revision {active} {state}, {declared} is declared");
             (readiness.reason(), message)
         };
         ConditionUpdate {
@@ -299,7 +318,7 @@ pub(crate) fn held(hold: &Hold) -> String {
         message,
         since: _,
     } = hold;
-    format!("revision {revision} is held back, because {message}; revision {instead} is served")
+    format!("revision {revision} is held back, because {message}; revision {instead} replaces it")
 }
 
 pub(super) fn notices(

@@ -9,11 +9,18 @@ use k8s_openapi::api::{
 };
 use orlop_crds::{Duration, Reason};
 
-use super::{Cause, RECOVERED_AFTER, has_run_for, is_out_of_memory, last_termination, quoted};
-use crate::Observed;
+use super::{
+    Cause, RECOVERED_AFTER, has_run_for, is_out_of_memory, last_termination, quoted, started_at,
+};
+use crate::{Kind, Observed};
 
 /// Failed probes are ignored for this long after the start of a container: it is still starting.
 const WARM_UP: SignedDuration = SignedDuration::from_secs(6);
+/// Time in which a new container may give no answer to its readiness probe. Most servers listen
+/// within it. A slower one declares a startup probe.
+const START_TIME: SignedDuration = SignedDuration::from_mins(2);
+/// Begin of the message about a container whose probe may still fail.
+pub(super) const STARTING: &str = "the container is starting";
 /// Exit codes of a container that does not handle SIGTERM, or is killed after its grace period.
 const STOPPED: [i32; 2] = [128 + 15, 128 + 9];
 
@@ -35,6 +42,22 @@ pub(super) fn probe_failure(
     let probe = ProbeKind::of(&failure.message);
     let allowed = probe.and_then(|probe| probe.time_allowed(deployment?, &status.name));
     let message = quoted(&without_addresses(&failure.message));
+    if is_first_start(pod, status) {
+        if let Some(awaited) = awaited_data_service(observed) {
+            return Some(awaited);
+        }
+        // A program that answers with an error has started, unless a startup probe says otherwise.
+        let has_answered = message.contains("statuscode");
+        if probe == Some(ProbeKind::Startup)
+            || !has_answered && !has_run_for(status, START_TIME, now)
+        {
+            // Data services describe their start themselves.
+            return deployment.map(|_| Cause {
+                reason: Reason::Starting,
+                message: format!("{STARTING}: {message}"),
+            });
+        }
+    }
     let cause = |message| {
         let reason = Reason::ProbeFailing;
         Some(Cause { reason, message })
@@ -64,6 +87,47 @@ pub(super) fn probe_failure(
         return cause(message);
     }
     None
+}
+
+/// A sidecar that runs, but does not pass its startup or readiness probe. An init container is never
+/// ready while it runs, but it counts as started, and the main container waits for it.
+pub(super) fn sidecar_probe(pod: &Pod, status: &ContainerStatus, now: Timestamp) -> Option<Cause> {
+    let main = pod.status.iter().flat_map(|it| &it.container_statuses);
+    let probe = if status.started == Some(false) {
+        "startup"
+    } else if main.flatten().any(|main| started_at(main).is_some()) {
+        "readiness"
+    } else {
+        return None;
+    };
+    has_run_for(status, START_TIME, now).then(|| Cause {
+        reason: Reason::ProbeFailing,
+        message: format!("it runs, but does not pass its {probe} probe"),
+    })
+}
+
+/// Whether the container runs for the first time and its pod has not been ready yet.
+fn is_first_start(pod: &Pod, status: &ContainerStatus) -> bool {
+    let conditions = pod.status.iter().flat_map(|it| &it.conditions);
+    let ready = conditions.flatten().find(|it| it.type_ == "Ready");
+    let unready_since = ready.and_then(|it| it.last_transition_time.as_ref());
+    // The kubelet can set the condition a moment after it has started the container.
+    let was_ready =
+        |started| unready_since.is_some_and(|it| it.0.duration_since(started) > WARM_UP);
+    status.restart_count == 0 && started_at(status).is_some_and(|started| !was_ready(started))
+}
+
+/// A used data service that is not ready. Programs such as Orlop's runtimes wait for it.
+fn awaited_data_service(observed: &Observed) -> Option<Cause> {
+    let mut unready = observed.existing.difference(&observed.ready);
+    let used = unready.find(|it| it.kind.is_own() && it.kind != Kind::AppService)?;
+    Some(Cause {
+        reason: Reason::DependencyNotReady,
+        message: format!(
+            "its pods are not ready, and neither is {} '{}', which they use",
+            used.kind, used.name
+        ),
+    })
 }
 
 /// A probe whose failure stops the container.
@@ -108,12 +172,7 @@ fn has_lasted(ended: &ContainerStateTerminated, time: SignedDuration) -> bool {
 }
 
 fn is_warming_up(status: &ContainerStatus, now: Timestamp) -> bool {
-    let running = status
-        .state
-        .as_ref()
-        .and_then(|state| state.running.as_ref());
-    let has_started = running.is_some_and(|running| running.started_at.is_some());
-    status.restart_count == 0 && has_started && !has_run_for(status, WARM_UP, now)
+    status.restart_count == 0 && started_at(status).is_some() && !has_run_for(status, WARM_UP, now)
 }
 
 /// The kubelet's message without IP addresses, which change with every pod:

@@ -161,28 +161,82 @@ fn probe_messages_have_no_addresses() {
     }
 }
 
+/// A pod whose only container has run for this number of seconds.
+fn running_for(seconds: i64) -> Value {
+    let started = now() - SignedDuration::from_secs(seconds);
+    container(&json!({"running": {"startedAt": started}}), &json!({}), 0)
+}
+
 #[test]
-fn probes_may_fail_right_after_the_start() {
-    let observed = Observed {
-        probe_failures: vec![ProbeFailure {
-            pod: "web-1".into(),
-            message: "Readiness probe failed: refused".into(),
-        }],
-        ..Observed::default()
+fn probes_may_fail_during_a_normal_start() {
+    let refused = "Readiness probe failed: dial tcp 192.0.2.7:3000: connect: connection refused";
+    let answered = "Readiness probe failed: HTTP probe failed with statuscode: 503";
+    let startup = "Startup probe failed: HTTP probe failed with statuscode: 503";
+    let cause = |message: &str, status: &Value| {
+        let observed = with_failed_probe(message, None);
+        diagnose(
+            Some(&Deployment::default()),
+            &[&pod(status)],
+            &observed,
+            now(),
+        )
     };
-    let started_at = |time: &str| {
-        pod(&container(
-            &json!({"running": {"startedAt": time}}),
-            &json!({}),
-            0,
-        ))
+    for (message, seconds, expected) in [
+        (answered, 3, None),
+        (answered, 10, Some(Reason::ProbeFailing)),
+        (refused, 10, Some(Reason::Starting)),
+        (refused, 120, Some(Reason::ProbeFailing)),
+        (startup, 300, Some(Reason::Starting)),
+    ] {
+        let reason = cause(message, &running_for(seconds)).map(|it| it.reason);
+        assert_eq!(reason, expected, "{message} after {seconds} s");
+    }
+    let starting = cause(refused, &running_for(10)).unwrap().at("web", &"web");
+    assert!(starting.fix.contains("correct `port`"), "{starting}");
+
+    let mut was_ready = running_for(60);
+    was_ready["conditions"] =
+        json!([{"type": "Ready", "status": "False", "lastTransitionTime": now()}]);
+    let reason = cause(refused, &was_ready).map(|it| it.reason);
+    assert_eq!(reason, Some(Reason::ProbeFailing));
+}
+
+#[test]
+fn a_new_pod_may_wait_for_its_data_service() {
+    let mut observed = with_failed_probe("Readiness probe failed: statuscode: 503", None);
+    let broker = ObjectName::new(Kind::BrokerTier, "mq");
+    observed.existing.insert(broker.clone());
+    let pod = pod(&running_for(20));
+    assert_eq!(diagnosed(&pod, &observed), Some(Reason::DependencyNotReady));
+    observed.ready.insert(broker);
+    assert_eq!(diagnosed(&pod, &observed), Some(Reason::ProbeFailing));
+}
+
+#[test]
+fn a_sidecar_that_never_passes_its_probe_is_named() {
+    let message = |seconds: i64, has_started: bool| {
+        let mut sidecar = running_for(seconds)["containerStatuses"].take();
+        (sidecar[0]["name"], sidecar[0]["started"]) = ("proxy".into(), has_started.into());
+        let pod = pod(&json!({"initContainerStatuses": sidecar}));
+        diagnose(None, &[&pod], &Observed::default(), now()).map(|cause| cause.message)
     };
+    assert_eq!(message(10, false), None);
+    assert_eq!(message(120, true), None, "an init container may run long");
     assert_eq!(
-        diagnosed(&started_at("2026-11-22T11:59:57Z"), &observed),
-        None
+        message(120, false).unwrap(),
+        "container 'proxy': it runs, but does not pass its startup probe"
     );
-    let long_ago = started_at("2026-11-22T11:59:50Z");
-    assert_eq!(diagnosed(&long_ago, &observed), Some(Reason::ProbeFailing));
+}
+
+#[test]
+fn the_fix_of_a_failed_attempt_is_not_to_wait() {
+    let fix = |message: String| {
+        let reason = Reason::Migrating;
+        Cause { reason, message }.at("web", &"Job/web-migrate").fix
+    };
+    assert_eq!(fix("the migration is running".to_owned()), "wait");
+    let failed = fix(format!("the migration ended with exit code 1{RETRIED}"));
+    assert!(failed.contains("correct the cause"), "{failed}");
 }
 
 #[test]
