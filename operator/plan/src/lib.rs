@@ -16,6 +16,7 @@
 //! recorded decision and acts.
 
 mod engine;
+pub mod explain;
 mod kinds;
 mod kube;
 mod program;

@@ -5,6 +5,7 @@
 //! Some rules have exceptions for facts that the pass could not know, since its caches were
 //! outdated.
 
+mod claims;
 mod data;
 mod ownership;
 mod release;
@@ -58,6 +59,8 @@ impl Invariants {
                 let status = reported.status().ok_or("a status is removed")?;
                 status::is_bounded(write, status)?;
                 status::is_ready_only_if_declared_state_runs(write, status)?;
+                claims::served_revisions_answer(write, status)?;
+                claims::explanation_is_true(write)?;
                 traffic::prunes_not_all_ready_revisions(write, reported)?;
                 self.traffic.record_pruning(write, reported);
                 release::returns_only_from_an_unready_revision(write, reported)?;
