@@ -37,8 +37,8 @@ pub struct CacheTierSpec {
     /// Valkey Cluster.
     pub valkey: Valkey,
 
-    /// Proxy that presents the cluster as one plain server. Default: 2 pods, but no proxy for a
-    /// cache that was created before Orlop had one.
+    /// Proxy that presents the cluster as one plain server. Default: 2 pods for a new cache. An
+    /// existing cache without a proxy gets one with `proxy: {}`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proxy: Option<CacheProxy>,
 

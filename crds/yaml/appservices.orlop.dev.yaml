@@ -2128,9 +2128,11 @@ spec:
                     - PodsForbidden
                     - ImagePullFailed
                     - ConfigMissing
+                    - CertificateInvalid
                     - DataConflict
                     - TooFewZones
                     - ResizeBlocked
+                    - VolumeInUse
                     - VolumePending
                     - Unschedulable
                     - DiskFull
@@ -2150,6 +2152,7 @@ spec:
                     - ReleaseHeld
                     - StatisticsMissing
                     - MetricsMissing
+                    - CertificateExpiring
                     - DependencyNotReady
                     - Degraded
                     - Forming

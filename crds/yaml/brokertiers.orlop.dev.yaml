@@ -313,9 +313,11 @@ spec:
                     - PodsForbidden
                     - ImagePullFailed
                     - ConfigMissing
+                    - CertificateInvalid
                     - DataConflict
                     - TooFewZones
                     - ResizeBlocked
+                    - VolumeInUse
                     - VolumePending
                     - Unschedulable
                     - DiskFull
@@ -335,6 +337,7 @@ spec:
                     - ReleaseHeld
                     - StatisticsMissing
                     - MetricsMissing
+                    - CertificateExpiring
                     - DependencyNotReady
                     - Degraded
                     - Forming

@@ -1154,9 +1154,11 @@ spec:
                     - PodsForbidden
                     - ImagePullFailed
                     - ConfigMissing
+                    - CertificateInvalid
                     - DataConflict
                     - TooFewZones
                     - ResizeBlocked
+                    - VolumeInUse
                     - VolumePending
                     - Unschedulable
                     - DiskFull
@@ -1176,6 +1178,7 @@ spec:
                     - ReleaseHeld
                     - StatisticsMissing
                     - MetricsMissing
+                    - CertificateExpiring
                     - DependencyNotReady
                     - Degraded
                     - Forming

@@ -1630,8 +1630,8 @@ spec:
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     proxy:
                       description: |-
-                        Proxy that presents the cluster as one plain server. Default: 2 pods, but no proxy for a
-                        cache that was created before Orlop had one.
+                        Proxy that presents the cluster as one plain server. Default: 2 pods for a new cache. An
+                        existing cache without a proxy gets one with `proxy: {}`.
                       properties:
                         image:
                           description: "Container image. Default: the image that Orlop provides."
@@ -6471,9 +6471,11 @@ spec:
                     - PodsForbidden
                     - ImagePullFailed
                     - ConfigMissing
+                    - CertificateInvalid
                     - DataConflict
                     - TooFewZones
                     - ResizeBlocked
+                    - VolumeInUse
                     - VolumePending
                     - Unschedulable
                     - DiskFull
@@ -6493,6 +6495,7 @@ spec:
                     - ReleaseHeld
                     - StatisticsMissing
                     - MetricsMissing
+                    - CertificateExpiring
                     - DependencyNotReady
                     - Degraded
                     - Forming
@@ -6542,9 +6545,11 @@ spec:
                           - PodsForbidden
                           - ImagePullFailed
                           - ConfigMissing
+                          - CertificateInvalid
                           - DataConflict
                           - TooFewZones
                           - ResizeBlocked
+                          - VolumeInUse
                           - VolumePending
                           - Unschedulable
                           - DiskFull
@@ -6564,6 +6569,7 @@ spec:
                           - ReleaseHeld
                           - StatisticsMissing
                           - MetricsMissing
+                          - CertificateExpiring
                           - DependencyNotReady
                           - Degraded
                           - Forming
@@ -6608,9 +6614,11 @@ spec:
                       - PodsForbidden
                       - ImagePullFailed
                       - ConfigMissing
+                      - CertificateInvalid
                       - DataConflict
                       - TooFewZones
                       - ResizeBlocked
+                      - VolumeInUse
                       - VolumePending
                       - Unschedulable
                       - DiskFull
@@ -6630,6 +6638,7 @@ spec:
                       - ReleaseHeld
                       - StatisticsMissing
                       - MetricsMissing
+                      - CertificateExpiring
                       - DependencyNotReady
                       - Degraded
                       - Forming

@@ -271,9 +271,11 @@ spec:
                     - PodsForbidden
                     - ImagePullFailed
                     - ConfigMissing
+                    - CertificateInvalid
                     - DataConflict
                     - TooFewZones
                     - ResizeBlocked
+                    - VolumeInUse
                     - VolumePending
                     - Unschedulable
                     - DiskFull
@@ -293,6 +295,7 @@ spec:
                     - ReleaseHeld
                     - StatisticsMissing
                     - MetricsMissing
+                    - CertificateExpiring
                     - DependencyNotReady
                     - Degraded
                     - Forming
