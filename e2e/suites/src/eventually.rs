@@ -5,6 +5,8 @@ use std::{fmt, time::Duration};
 use anyhow::{Context as _, Result, anyhow};
 use tokio::time::{Instant, sleep, timeout_at};
 
+use crate::failure::{DATA_AWAITED, DATA_FOUND, DataMissing, Late};
+
 /// Limit of a wait in tests that do not measure time. A step of 40 s on an idle machine takes up to
 /// five times as long beside five other tests.
 pub const WAIT_MAX: Duration = Duration::from_mins(4);
@@ -16,11 +18,40 @@ const REPORT_EVERY: Duration = Duration::from_secs(30);
 
 /// Calls `probe` until it returns `Ok`. An `Err` describes the observed state.
 ///
+/// The runner repeats a test that fails here, so a wait for data needs [`eventually_intact`].
+///
 /// # Errors
 /// When `within` is over. The error contains `what` and the last observed state.
 pub async fn eventually<T>(
     within: Duration,
     what: impl fmt::Display,
+    probe: impl AsyncFnMut() -> Result<T>,
+) -> Result<T> {
+    let value = poll(within, &what, probe).await;
+    value.with_context(|| Late(format!("not within {within:?}: {what}")))
+}
+
+/// As [`eventually`], for data that must be complete and right: "all 2,000 jobs are done". A lost
+/// job looks like a late one, so the runner never repeats a test that fails here.
+///
+/// # Errors
+/// When `within` is over.
+pub async fn eventually_intact<T>(
+    within: Duration,
+    what: impl fmt::Display,
+    probe: impl AsyncFnMut() -> Result<T>,
+) -> Result<T> {
+    println!("{DATA_AWAITED} {what}");
+    let value = poll(within, &what, probe).await;
+    let value = value.with_context(|| DataMissing(format!("not within {within:?}: {what}")))?;
+    println!("{DATA_FOUND} {what}");
+    Ok(value)
+}
+
+/// The error is the last observed state.
+async fn poll<T>(
+    within: Duration,
+    what: &impl fmt::Display,
     mut probe: impl AsyncFnMut() -> Result<T>,
 ) -> Result<T> {
     let began = Instant::now();
@@ -41,7 +72,7 @@ pub async fn eventually<T>(
     });
     match value.await {
         Ok(value) => Ok(value),
-        Err(_) => Err(last).with_context(|| format!("not within {within:?}: {what}")),
+        Err(_) => Err(last),
     }
 }
 

@@ -2,8 +2,8 @@
 //!
 //! A test runs in a namespace of its own ([`in_namespace`]). It applies manifests as a developer
 //! does, and checks objects, HTTP responses, the API server's audit log and the operator's metrics.
-//! It polls with a deadline ([`eventually`]). It sleeps only if the test is about the passing of
-//! time ([`observe_for`]).
+//! It polls with a deadline ([`eventually`], and [`eventually_intact`] for data). It sleeps only if
+//! the test is about the passing of time ([`observe_for`]).
 //!
 //! The runner starts one process for each test. The test target decides what runs beside it:
 //!
@@ -19,6 +19,7 @@ mod cache;
 mod cluster;
 mod diagnostics;
 mod eventually;
+mod failure;
 pub mod field_edits;
 mod http;
 mod job_queue;
@@ -48,7 +49,7 @@ use anyhow::{Context as _, Result};
 pub use audit::{AuditLog, Write};
 pub use cache::{Cache, ClusterClient, Keys, ProxyClient, WriteRate, Writes};
 pub use cluster::{Cluster, ZoneFault, built};
-pub use eventually::{WAIT_MAX, eventually, observe_for};
+pub use eventually::{WAIT_MAX, eventually, eventually_intact, observe_for};
 pub use http::{Response, get, send};
 pub use job_queue::JobQueue;
 pub use load::{Load, LoadReport, Outcome, RequestKind, RequestStream};

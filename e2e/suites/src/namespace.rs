@@ -22,7 +22,7 @@ use kube::{
 use serde_json::{Value, json};
 use tokio::{net::TcpStream, time::timeout};
 
-use crate::{Cluster, WAIT_MAX, eventually, ready_object};
+use crate::{Cluster, WAIT_MAX, eventually, failure, ready_object};
 
 /// Prefix of the names of all test namespaces.
 pub const NAMESPACE_PREFIX: &str = "suite-";
@@ -53,13 +53,17 @@ pub async fn in_namespace(
     let namespace = TestNamespace::create(cluster, name).await?;
     println!("namespace: {}", namespace.name);
     let outcome = AssertUnwindSafe(test(&namespace)).catch_unwind().await;
+    // Before the cleanup, during which the runner may end the test.
+    if let Ok(Err(error)) = &outcome {
+        println!("{}", failure::line(error));
+    }
     let state = match outcome {
         Ok(Ok(())) => None,
         _ => Some(namespace.describe().await),
     };
     let deleted = namespace.delete().await;
     match (outcome, state) {
-        (Ok(result), None) => result.and(deleted),
+        (Ok(_), None) => deleted.inspect_err(|error| println!("{}", failure::line(error))),
         (Ok(result), Some(state)) => result.context(state),
         (Err(panic), state) => {
             println!("{}", state.unwrap_or_default());

@@ -11,7 +11,7 @@ use http::{Request, request::Builder};
 use serde_json::{Value, json};
 use tokio::time::interval;
 
-use crate::{Response, TestNamespace, WAIT_MAX, eventually, figure, get, send};
+use crate::{Response, TestNamespace, WAIT_MAX, eventually, eventually_intact, figure, get, send};
 
 /// Interval of the orders and reads.
 const VISIT_EVERY: Duration = Duration::from_millis(500);
@@ -114,7 +114,7 @@ impl Shop {
             let stored = self.read("orders", order).await;
             stored.with_context(|| format!("order {order} is lost"))?;
         }
-        eventually(WAIT_MAX, "every order has its mail", async || {
+        eventually_intact(WAIT_MAX, "every order has its mail", async || {
             let mails = get(self.edge, "/mails").await?.body;
             let missing: Vec<_> = orders.iter().filter(|id| !mails.contains(*id)).collect();
             ensure!(missing.is_empty(), "there is no mail for {missing:?}");

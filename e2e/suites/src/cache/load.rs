@@ -89,16 +89,25 @@ impl ProxyClient {
         Ok(writes)
     }
 
-    /// As [`Self::write_during`], and checks that no write has failed or is lost.
+    /// As [`Self::write_during`], and checks that no write has failed or is lost. It also checks
+    /// them if `work` misses a deadline, because the runner would repeat the test and hide the loss.
     pub async fn loses_no_write_during(
         &self,
         name: &str,
         work: impl Future<Output = Result<()>>,
     ) -> Result<Keys> {
+        let mut done = Ok(());
+        let work = async {
+            done = work.await.with_context(|| format!("{name} has failed"));
+            Ok(())
+        };
         let writes = self.write_during(name, WriteRate::LOW, work).await?;
+        if let Err(error) = &done {
+            println!("{error:#}");
+        }
         self.ensure_kept(&writes.acknowledged).await?;
         writes.ensure_none_failed()?;
-        Ok(writes.acknowledged)
+        done.map(|()| writes.acknowledged)
     }
 }
 

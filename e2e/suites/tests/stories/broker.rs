@@ -8,8 +8,8 @@ use http::{Method, Request};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::DeleteParams;
 use orlop_suites::{
-    Operator, WAIT_MAX, eventually, figure_seconds, fixture, in_namespace, readiness, send,
-    wait_for_reason, with,
+    Operator, WAIT_MAX, eventually, eventually_intact, figure_seconds, fixture, in_namespace,
+    readiness, send, wait_for_reason, with,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -99,7 +99,7 @@ async fn rejected_messages_become_dead_letters(management: &Management) -> Resul
 
 async fn the_dead_letter_is_in_the_metrics(tier: &DataTier<'_>) -> Result<()> {
     let operator = Operator::of(&tier.namespace.cluster);
-    eventually(WAIT_MAX, "the dead letter is counted", async || {
+    eventually_intact(WAIT_MAX, "the dead letter is counted", async || {
         let metrics = operator.metrics().await?;
         let count = metrics.sum_in("orlop_queue_dead_letters", tier.namespace.name());
         ensure!(count.total_cmp(&1.0).is_eq(), "the metric is {count}");
@@ -125,7 +125,7 @@ async fn dead_letters_are_shown_requeued_and_purged(
         Ok(serde_json::from_str(&printed)?)
     };
     management.reject("jobs", 12).await?;
-    eventually(WAIT_MAX, "the dead letters are listed", async || {
+    eventually_intact(WAIT_MAX, "the dead letters are listed", async || {
         let listed = queue(&["list"]).await?;
         let items = listed["items"].as_array().into_iter().flatten();
         let counts: Value = items.map(|it| json!([it["queue"], it["ready"]])).collect();
@@ -293,7 +293,7 @@ impl Management {
     async fn holds(&self, queue: &str, messages: u64) -> Result<()> {
         let path = format!("/api/queues/orlop/{queue}?disable_stats=true&enable_queue_totals=true");
         let what = format!("{queue} holds {messages} messages");
-        eventually(WAIT_MAX, what, async || {
+        eventually_intact(WAIT_MAX, what, async || {
             let queue = self.call(Method::GET, &path, None).await?;
             let ready = queue["messages_ready"].as_u64();
             ensure!(ready == Some(messages), "it holds {ready:?}");

@@ -10,8 +10,8 @@ use futures::future::try_join_all;
 use k8s_openapi::api::core::v1::Pod;
 use kube::{ResourceExt as _, api::DeleteParams};
 use orlop_suites::{
-    Cache, ClusterClient, ProxyClient, WAIT_MAX, eventually, figure, figure_seconds, fixture,
-    in_namespace, process,
+    Cache, ClusterClient, ProxyClient, WAIT_MAX, eventually, eventually_intact, figure,
+    figure_seconds, fixture, in_namespace, process,
 };
 use serde_json::Value;
 use tokio::{
@@ -121,7 +121,7 @@ async fn a_cache_recovers_with_its_keys_after_all_nodes_were_killed_and_deleted(
 
         // The proxy must find the new addresses of the nodes.
         let proxy = ProxyClient::of(&cache).await?;
-        eventually(WAIT_MAX, "the proxy returns all keys", async || {
+        eventually_intact(WAIT_MAX, "the proxy returns all keys", async || {
             proxy.ensure_kept(&through_proxy).await
         })
         .await

@@ -8,8 +8,8 @@ use kube::ResourceExt as _;
 use orlop_contract::HEALTH_PORT;
 use orlop_crds::{Quantity, cache_tier::CacheRole};
 use orlop_suites::{
-    Cache, ClusterClient, Metrics, ProxyClient, TestNamespace, WAIT_MAX, eventually, fixture, get,
-    in_namespace, wait_for_reason, with,
+    Cache, ClusterClient, Metrics, ProxyClient, TestNamespace, WAIT_MAX, eventually,
+    eventually_intact, fixture, get, in_namespace, wait_for_reason, with,
 };
 use redis::{AsyncCommands as _, aio::MultiplexedConnection};
 use serde_json::{Value, json};
@@ -245,7 +245,7 @@ async fn is_answered_from_memory(
     wanted: &str,
 ) -> Result<()> {
     let what = format!("the near cache answers with '{wanted}'");
-    eventually(WAIT_MAX, what, async || {
+    eventually_intact(WAIT_MAX, what, async || {
         let before = near_hits(cache).await?;
         let value: String = connection.get(PRODUCT).await?;
         ensure!(value == wanted, "the proxy returns '{value}'");

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use orlop_suites::{WAIT_MAX, eventually, fixture, in_namespace};
+use orlop_suites::{WAIT_MAX, eventually, eventually_intact, fixture, in_namespace};
 use tokio_postgres::{Client, NoTls};
 
 use crate::data_tier::DataTier;
@@ -63,7 +63,7 @@ async fn write_rows(tier: &DataTier<'_>) -> Result<()> {
 async fn has_all_rows(tier: &DataTier<'_>, password: &str) -> Result<()> {
     let now = tier.secret("binding", "password").await?;
     ensure!(now == password, "users have another password");
-    let rows: i64 = eventually(WAIT_MAX, "rows are read", async || {
+    let rows: i64 = eventually_intact(WAIT_MAX, "rows are read", async || {
         let client = connect(tier).await?;
         let row = client.query_one("select count(*) from entry", &[]).await?;
         Ok(row.try_get(0)?)

@@ -9,8 +9,8 @@ use std::{collections::BTreeSet, fs, net::SocketAddr};
 use anyhow::{Context as _, Result, ensure};
 use http::Request;
 use orlop_suites::{
-    Shop, TestNamespace, WAIT_MAX, document, eventually, figure, fixture, in_namespace, repository,
-    send, with,
+    Shop, TestNamespace, WAIT_MAX, document, eventually_intact, figure, fixture, in_namespace,
+    repository, send, with,
 };
 use serde_json::{Value, json};
 
@@ -44,12 +44,12 @@ async fn one_trace_id_finds_an_order_from_the_edge_to_the_handler() -> Result<()
         shop.order_with_id(TRACE).await?;
 
         let of_trace = json!({"match": {"traceId": TRACE}});
-        let spans = eventually(WAIT_MAX, "the spans form one tree", async || {
+        let spans = eventually_intact(WAIT_MAX, "the spans form one tree", async || {
             let spans = search.find(TRACES, &of_trace).await?;
             spans_are_connected(&spans).map(|()| spans.len())
         });
         figure("traces.order", spans.await?, "spans");
-        eventually(WAIT_MAX, "every part has a line", async || {
+        eventually_intact(WAIT_MAX, "every part has a line", async || {
             lines_name_their_origin(&search.find(LOGS, &of_trace).await?)
         })
         .await?;

@@ -15,8 +15,8 @@ use http::Request;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::ListParams;
 use orlop_suites::{
-    Response, TestNamespace, WAIT_MAX, document, eventually, figure, figure_seconds, get,
-    in_namespace, observe_for, process::Paused, send, soak_value,
+    Response, TestNamespace, WAIT_MAX, document, eventually, eventually_intact, figure,
+    figure_seconds, get, in_namespace, observe_for, process::Paused, send, soak_value,
 };
 use serde_json::json;
 use tokio::{task::JoinHandle, time::Instant};
@@ -184,7 +184,7 @@ impl Shop {
         for order in &orders {
             successful(get(self.edge, &format!("/api/orders/{order}")).await?)?;
         }
-        eventually(WAIT_MAX, "every receipt was sent", async || {
+        eventually_intact(WAIT_MAX, "every receipt was sent", async || {
             let mails = get(self.edge, "/mails").await?.body;
             let missing = orders.iter().filter(|order| !mails.contains(*order));
             let missing = missing.count();

@@ -12,8 +12,8 @@ use kube::{
 };
 use orlop_crds::{WorkerPool, worker_pool::ScalingDecision};
 use orlop_suites::{
-    JobQueue, TestNamespace, WAIT_MAX, documents, eventually, figure, figure_seconds, in_namespace,
-    process, ready_object, wait_for_reason, with,
+    JobQueue, TestNamespace, WAIT_MAX, documents, eventually, eventually_intact, figure,
+    figure_seconds, in_namespace, process, ready_object, wait_for_reason, with,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -64,7 +64,7 @@ async fn a_burst_causes_one_write(namespace: &TestNamespace, queue: &JobQueue) -
     })
     .await?;
     let decided = Timestamp::now().duration_since(published);
-    eventually(WAIT_MAX, "all jobs are done", async || {
+    eventually_intact(WAIT_MAX, "all jobs are done", async || {
         let done = queue.count("messages_acked_total").await?;
         ensure!(done >= JOBS, "{done} are done");
         Ok(())
@@ -123,7 +123,7 @@ async fn decisions_below_maximum(
 }
 
 async fn every_job_was_done_once(queue: &JobQueue) -> Result<()> {
-    eventually(WAIT_MAX, "the queue is empty", async || {
+    eventually_intact(WAIT_MAX, "the queue is empty", async || {
         let ready = queue.count("messages_ready").await?;
         let unacked = queue.count("messages_unacked").await?;
         ensure!(

@@ -14,7 +14,7 @@ use axum::{
     routing::post,
 };
 use orlop_contract::worker::{ATTEMPT_REQUEST_HEADER, MESSAGE_ID_REQUEST_HEADER};
-use orlop_suites::eventually;
+use orlop_suites::eventually_intact;
 use tokio::net::TcpListener;
 
 /// Time for two thousand jobs of about ten milliseconds, while other tests use the same cores.
@@ -75,7 +75,7 @@ impl Handler {
 
     /// Waits until at least `count` requests have succeeded.
     pub(super) async fn has_done(&self, count: usize) -> Result<()> {
-        eventually(WITHIN, format!("{count} jobs are done"), async || {
+        eventually_intact(WITHIN, format!("{count} jobs are done"), async || {
             let done = self.count();
             ensure!(done >= count, "{done} jobs are done");
             Ok(())

@@ -22,7 +22,7 @@ use orlop_contract::{
     queue::{ATTEMPT_HEADER, DEAD_ERROR_HEADER, DEAD_QUEUE_HEADER, DEAD_REASON_HEADER, DeadReason},
     worker::BrokerErrorKind,
 };
-use orlop_suites::{TestNamespace, eventually, figure, in_namespace, ready_object};
+use orlop_suites::{TestNamespace, eventually_intact, figure, in_namespace, ready_object};
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
@@ -97,7 +97,7 @@ async fn a_failing_job_is_retried_and_becomes_a_dead_letter(broker: &AMQPUri) ->
     let handler = Handler::start(async |_| StatusCode::INTERNAL_SERVER_ERROR).await?;
     let worker = Worker::start(&queue, &delays, &handler, broker).await?;
     queue.has_dead_letters(5).await?;
-    let stats = eventually(WITHIN, "the worker counts them", async || {
+    let stats = eventually_intact(WITHIN, "the worker counts them", async || {
         let stats = worker.stats().await?;
         ensure!(
             (stats.jobs.retried, stats.jobs.dead) == (10, 5),
@@ -180,7 +180,7 @@ async fn no_job_is_lost_with_the_broker(namespace: &TestNamespace, broker: &AMQP
 
 async fn all_jobs_are_done(handler: &Handler) -> Result<()> {
     let all: BTreeSet<_> = (0..JOBS).map(queue::id).collect();
-    eventually(WITHIN, "all jobs are done", async || {
+    eventually_intact(WITHIN, "all jobs are done", async || {
         let done = handler.done();
         ensure!(done == all, "{} jobs are done", done.len());
         Ok(())

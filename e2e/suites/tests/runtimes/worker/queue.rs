@@ -14,7 +14,7 @@ use lapin::{
     uri::AMQPUri,
 };
 use orlop_contract::queue;
-use orlop_suites::eventually;
+use orlop_suites::eventually_intact;
 
 /// Time for the retries and the end of a few jobs.
 const WITHIN: Duration = Duration::from_secs(30);
@@ -85,7 +85,7 @@ impl Queue {
             passive: true,
             ..QueueDeclareOptions::default()
         };
-        eventually(
+        eventually_intact(
             WITHIN,
             format!("{name} has {messages} messages"),
             async || {

@@ -2,7 +2,9 @@
 
 use anyhow::{Context as _, Result, ensure};
 use http::Request;
-use orlop_suites::{TestNamespace, WAIT_MAX, eventually, fixture, in_namespace, send, with};
+use orlop_suites::{
+    TestNamespace, WAIT_MAX, eventually, eventually_intact, fixture, in_namespace, send, with,
+};
 use serde_json::{Value, json};
 
 const TRACE: &str = "5e1f00000000000000000000000000c3";
@@ -78,7 +80,7 @@ async fn request(
     })
     .await?;
     let deployment = format!("deployment/{application}-edge");
-    let line = eventually(WAIT_MAX, "the edge logs the request", async || {
+    let line = eventually_intact(WAIT_MAX, "the edge logs the request", async || {
         let logs = ["logs", &deployment, "-n", namespace.name()];
         let log = namespace.cluster.kubectl(&logs).await?;
         let mut lines = log

@@ -4,7 +4,10 @@ use std::{fmt::Debug, fs, net::SocketAddr, ops::RangeBounds, os::unix::fs::chown
 
 use anyhow::{Context as _, Result, ensure};
 use http::Request;
-use orlop_suites::{TestNamespace, WAIT_MAX, eventually, free_address, free_address_at, get, send};
+use orlop_suites::{
+    TestNamespace, WAIT_MAX, eventually, eventually_intact, free_address, free_address_at, get,
+    send,
+};
 use serde_json::{Value, json};
 use tokio::process::Child;
 
@@ -100,7 +103,7 @@ impl OpenSearch {
         expected: impl RangeBounds<u64> + Debug,
     ) -> Result<()> {
         let what = format!("{index} has {expected:?} of {query}");
-        eventually(WAIT_MAX, what, async || {
+        eventually_intact(WAIT_MAX, what, async || {
             let found = self.ask(&format!("/{index}/_count"), query).await?;
             let count = found["count"].as_u64().context("there is no count")?;
             ensure!(expected.contains(&count), "it has {count}");
