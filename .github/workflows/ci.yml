@@ -28,15 +28,12 @@ jobs:
       with:
         go-version-file: e2e/cluster/go.mod
         cache-dependency-path: e2e/**/go.sum
-    # The tests install OpenTofu with micromamba.
-    - uses: mamba-org/setup-micromamba@v2
-      with:
-        init-shell: none
     # The checkout belongs to the user of the runner.
     - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
     - run: rustup component add clippy rustfmt
     - run: .ci/run
-    - if: failure()
+    # Also after a success, because the log of a flaky test shows what to mend.
+    - if: ${{ !cancelled() }}
       uses: actions/upload-artifact@v4
       with:
         name: logs

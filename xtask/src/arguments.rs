@@ -80,18 +80,6 @@ pub(crate) fn choose<T: Copy>(word: &OsStr, choices: &[(&str, T)]) -> Result<T, 
     })
 }
 
-/// The only argument of a command that takes one.
-pub(crate) fn only_word(mut parser: Parser, name: &str) -> Result<OsString, Error> {
-    let mut word = None;
-    while let Some(argument) = parser.next()? {
-        match argument {
-            Arg::Value(value) if word.is_none() => word = Some(value),
-            other => return Err(other.unexpected()),
-        }
-    }
-    word.ok_or_else(|| format!("missing argument <{name}>").into())
-}
-
 /// For commands that take no arguments.
 pub(crate) fn none(mut parser: Parser) -> Result<(), Error> {
     match parser.next()? {
@@ -163,10 +151,10 @@ mod tests {
             name: "ask",
             about: "Ask the server",
             help: None,
-            run: |parser| {
-                let word = only_word(parser, "WORD")?;
+            run: |mut parser| {
+                let word = parser.value()?;
                 let _: bool = choose(&word, &[("yes", true), ("no", false)])?;
-                Ok(())
+                Ok(none(parser)?)
             },
         },
     ];
@@ -184,9 +172,9 @@ mod tests {
         for (words, named) in [
             (&["stop"][..], "unrecognized command stop"),
             (&["start", "now"], "now"),
-            (&["ask"], "missing argument <WORD>"),
+            (&["ask"], "missing argument"),
             (&["ask", "maybe"], "[possible values: yes, no]"),
-            (&["ask", "--loud"], "--loud"),
+            (&["ask", "yes", "--loud"], "--loud"),
         ] {
             let error = run_words(words).unwrap_err();
             assert!(error.contains(named), "{words:?}: {error}");

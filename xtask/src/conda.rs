@@ -13,11 +13,6 @@ use crate::{command, folder};
 const INSTALLER: &str = "micromamba";
 /// For a download of 400 MB.
 const INSTALL_LIMIT: Duration = Duration::from_mins(15);
-const QUERY_LIMIT: Duration = Duration::from_secs(30);
-
-pub(crate) fn is_available() -> bool {
-    command::run(Command::new(INSTALLER).arg("--version"), QUERY_LIMIT).is_ok()
-}
 
 /// Installs the packages into `target/NAME`, unless they are there, and returns that folder. `adapt`
 /// runs once after the installation.

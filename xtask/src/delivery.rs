@@ -11,16 +11,14 @@ use crate::parallel::both;
 use crate::progress::Progress;
 use crate::{conda, go};
 
-/// Part of the names of the tests that need OpenTofu.
-pub(crate) const TESTS_OF_OPENTOFU: &str = "stories::delivery::terraform::";
-
-const OF_TEST: [Package; 4] = [
+/// For the action that comments a plan.
+const OF_TEST: [Package; 3] = [
     ("curl", "/usr/bin/curl"),
     ("git", "/usr/bin/git"),
     ("jq", "/usr/bin/jq"),
-    packages::REDIS,
 ];
-const OF_SOAK: [Package; 3] = [
+const OF_SOAK: [Package; 4] = [
+    packages::REDIS,
     ("buildah", "/usr/bin/buildah"),
     ("docker-registry", "/usr/bin/docker-registry"),
     ("skopeo", "/usr/bin/skopeo"),
@@ -37,30 +35,24 @@ const COLLECTOR_IMAGE: &str = "orlop.dev/collector:local";
 /// Names and values of environment variables for tests.
 pub(crate) type Variables = Vec<(String, String)>;
 
-/// Prepares the short tests. Without micromamba, OpenTofu is left out.
-///
-/// `ORLOP_OPENTOFU` is a folder with `bin/tofu` and the providers in `plugins`. `ORLOP_ARGOCD` is the
-/// program of `e2e/delivery/argocd`, and `ORLOP_ARGOCD_SOURCE` the folder of Argo CD's module.
-pub(crate) fn prepare_test(layout: &Layout, progress: Progress) -> Result<Variables> {
-    let install = || {
-        packages::ensure(&OF_TEST, progress)?;
-        conda::is_available()
-            .then(|| opentofu(layout, progress))
-            .transpose()
-    };
-    let ((argocd, source), opentofu) = both(|| go::argocd(layout, progress), install)?;
-    let mut variables = vec![
-        variable("ORLOP_ARGOCD", &argocd),
-        variable("ORLOP_ARGOCD_SOURCE", &source),
-    ];
-    variables.extend(opentofu.map(|folder| variable("ORLOP_OPENTOFU", &folder)));
-    Ok(variables)
+pub(crate) fn prepare_test(progress: Progress) -> Result<()> {
+    packages::ensure(&OF_TEST, progress)
 }
 
+/// `ORLOP_OPENTOFU` is a folder with `bin/tofu` and the providers in `plugins`. `ORLOP_ARGOCD` is the
+/// program of `e2e/delivery/argocd`, and `ORLOP_ARGOCD_SOURCE` the folder of Argo CD's module.
 pub(crate) fn prepare_soak(layout: &Layout, progress: Progress) -> Result<Variables> {
-    packages::ensure(&OF_SOAK, progress)?;
-    opentofu(layout, progress)?;
-    prepare_test(layout, progress)
+    let install = || {
+        prepare_test(progress)?;
+        packages::ensure(&OF_SOAK, progress)?;
+        opentofu(layout, progress)
+    };
+    let ((argocd, source), opentofu) = both(|| go::argocd(layout, progress), install)?;
+    Ok(vec![
+        variable("ORLOP_ARGOCD", &argocd),
+        variable("ORLOP_ARGOCD_SOURCE", &source),
+        variable("ORLOP_OPENTOFU", &opentofu),
+    ])
 }
 
 /// `ORLOP_OPENSEARCH` is a folder with `bin/opensearch`. `ORLOP_COLLECTOR` is the program of

@@ -1,4 +1,4 @@
-//! The released version of Orlop, for the test of an upgrade.
+//! The released versions of Orlop, for the test of an upgrade.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -11,41 +11,47 @@ use anyhow::{Context, Result};
 use crate::cargo::Profile;
 use crate::cluster::{self, Layout};
 use crate::command;
-use crate::images::{self, LOCAL_REGISTRY, RELEASED, Selection};
+use crate::images::{self, LOCAL_REGISTRY, Selection};
 use crate::install;
 use crate::progress::Progress;
 
-/// Later versions must be able to replace this one.
-const COMMIT: &str = "02d7708";
+/// The released commits, the oldest first. Later versions must be able to replace each of them.
+pub(crate) const COMMITS: [&str; 2] = ["02d7708", "ad57d67"];
 /// git and tar only copy files.
 const COPY_LIMIT: Duration = Duration::from_mins(1);
 
-/// Builds the released images in the dev profile and imports them into the local Kubernetes. Returns the
-/// variables for the test.
+/// Builds the images of a commit in the dev profile and imports them into the local Kubernetes. Returns
+/// the variables for the test.
 ///
 /// `ORLOP_RELEASED_CHART` is the path of the released chart. `ORLOP_RELEASED_IMAGES` and
 /// `ORLOP_IMAGES` are values of the released and of the current chart, as `helm --set-string`
 /// expects them.
-pub(crate) fn prepare(layout: &Layout, progress: Progress) -> Result<Vec<(String, String)>> {
-    let source = layout.source().join("target/released");
+pub(crate) fn prepare(
+    commit: &str,
+    layout: &Layout,
+    progress: Progress,
+) -> Result<Vec<(String, String)>> {
+    let source = layout.source().join("target/released").join(commit);
     progress.step("check out the released version", || {
-        check_out(layout.source(), &source)
+        check_out(commit, layout.source(), &source)
     })?;
-    let released = images::build(&source, &Selection::Released, Profile::Dev, progress)?;
+    // Images with unchanged content get another name too, as they do in a real upgrade.
+    let tag = format!("released-{commit}");
+    let selection = Selection::Released { tag: tag.clone() };
+    let mut released = images::build(&source, &selection, Profile::Dev, progress)?;
     let archives: Vec<_> = released.iter().map(|image| image.archive.clone()).collect();
     cluster::images::import(layout, &archives, progress)?;
-    let values: Vec<_> = released
-        .iter()
-        .map(|image| {
-            let value = image.name.trim_start_matches("orlop-");
-            format!("images.{value}={LOCAL_REGISTRY}/{}:{RELEASED}", image.name)
-        })
-        .collect();
+    for image in &mut released {
+        image.tag.clone_from(&tag);
+    }
     let chart = source.join("charts/orlop").display().to_string();
     let current = install::values(&images::built(layout.source()), LOCAL_REGISTRY)?;
     let variables = [
         ("ORLOP_RELEASED_CHART", chart),
-        ("ORLOP_RELEASED_IMAGES", values.join(",")),
+        (
+            "ORLOP_RELEASED_IMAGES",
+            install::values(&released, LOCAL_REGISTRY)?,
+        ),
         ("ORLOP_IMAGES", current),
     ];
     Ok(variables
@@ -53,12 +59,12 @@ pub(crate) fn prepare(layout: &Layout, progress: Progress) -> Result<Vec<(String
         .into())
 }
 
-fn check_out(root: &Path, source: &Path) -> Result<()> {
+fn check_out(commit: &str, root: &Path, source: &Path) -> Result<()> {
     let mut find = Command::new("git");
-    find.args(["cat-file", "-e", &format!("{COMMIT}^{{commit}}")]);
+    find.args(["cat-file", "-e", &format!("{commit}^{{commit}}")]);
     command::run(find.current_dir(root), COPY_LIMIT).with_context(|| {
         format!(
-            "the released commit {COMMIT} is not in this checkout; if it is a shallow clone, run \
+            "the released commit {commit} is not in this checkout; if it is a shallow clone, run \
              `git fetch --unshallow`"
         )
     })?;
@@ -68,7 +74,7 @@ fn check_out(root: &Path, source: &Path) -> Result<()> {
     write
         .args(["archive", "--output"])
         .arg(&archive)
-        .arg(COMMIT);
+        .arg(commit);
     command::run(write.current_dir(root), COPY_LIMIT)?;
     let mut unpack = Command::new("tar");
     unpack.arg("-xf").arg(&archive).arg("-C").arg(source);

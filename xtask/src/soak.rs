@@ -1,17 +1,23 @@
-//! `cargo xtask soak NAME`: runs tests with larger numbers than `test` does.
+//! `cargo xtask soak NAME`: runs the tests for which `test` has no time, and tests with larger numbers.
+
+mod coverage;
+mod variants;
 
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use lexopt::{Arg, Error, Parser};
 
-use crate::arguments::{Help, Verb, choose, only_word};
+pub(crate) use self::coverage::every_live_test_runs;
+pub(crate) use self::variants::is_variant;
+use crate::arguments::{Help, Verb, choose};
 use crate::cargo::Profile;
 use crate::cluster::{Layout, packages};
 use crate::progress::Progress;
 use crate::stages::Stages;
 use crate::test::{
-    Job, Needs, Pool, Priority, Programs, Report, disruptions_of_broker, with_kubeconfig,
-    with_services,
+    AT_ONCE, Job, Needs, Pool, Priority, Programs, Report, disruptions_of_broker, runs_alone,
+    with_kubeconfig, with_services,
 };
 use crate::{cache, cargo, delivery, released, up, workspace};
 
@@ -22,7 +28,7 @@ pub(crate) const VERB: Verb = Verb {
     name: "soak",
     about: "Run tests with large numbers, for minutes or hours",
     help: Some(Help {
-        usage: "<NAME>",
+        usage: "<NAME> [--from COMMIT]",
         arguments: &[
             (
                 "cache",
@@ -58,6 +64,10 @@ pub(crate) const VERB: Verb = Verb {
                 "Releases with a killed operator, other sizes and workers with long jobs",
             ),
             (
+                "reshard",
+                "A cache that is resized under load, with optimised images",
+            ),
+            (
                 "schema",
                 "Good and bad values of every field, without a cluster",
             ),
@@ -68,49 +78,94 @@ pub(crate) const VERB: Verb = Verb {
             ("speed", "The operator's times, with optimised images"),
             (
                 "upgrade",
-                "An upgrade from the released version while the shop is in use",
+                "An upgrade from each released commit while the shop is in use",
+            ),
+            (
+                "variants",
+                "Live tests of what `test` proves with quicker tests",
+            ),
+            (
+                "--from COMMIT",
+                "For upgrade: only from this released commit",
             ),
         ],
     }),
-    run: |parser| Ok(choose(&only_word(parser, "NAME")?, &SOAKS)?()?),
+    run: |parser| {
+        let (kind, commits) = parse(parser)?;
+        Ok(match kind {
+            Kind::Cache => cache::soak(),
+            Kind::Tests(soak) => run(soak, "", soak.prepare),
+            Kind::Upgrade => upgrade(&commits),
+        }?)
+    },
 };
+
+/// The soak, and the commits from which an upgrade starts.
+fn parse(mut parser: Parser) -> Result<(Kind, Vec<&'static str>), Error> {
+    let (mut kind, mut from) = (None, None);
+    while let Some(argument) = parser.next()? {
+        match argument {
+            Arg::Long("from") => {
+                let commits = released::COMMITS.map(|commit| (commit, commit));
+                from = Some(choose(&parser.value()?, &commits)?);
+            }
+            Arg::Value(name) if kind.is_none() => kind = Some(choose(&name, &SOAKS)?),
+            other => return Err(other.unexpected()),
+        }
+    }
+    match (kind.ok_or("missing argument <NAME>")?, from) {
+        (kind, None) => Ok((kind, released::COMMITS.into())),
+        (Kind::Upgrade, Some(commit)) => Ok((Kind::Upgrade, vec![commit])),
+        _ => Err("only `upgrade` takes --from".into()),
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Kind {
+    Cache,
+    Tests(&'static Soak),
+    Upgrade,
+}
 
 /// Tests with the variables that make them long.
 struct Soak {
     needs: Needs,
-    /// Parts of the names of the tests.
+    /// Beginnings of the names of the tests.
     tests: &'static [&'static str],
     variables: &'static [(&'static str, &'static str)],
     /// Prepares the tests and returns further variables.
     prepare: Prepare,
     /// Applies to tests with the local Kubernetes.
     priority: Priority,
+    /// Most stories that run side by side.
+    at_once: usize,
     /// Profile of the programs in images. `None` keeps what is installed.
     images: Option<Profile>,
 }
 
 type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
 
-type Run = fn() -> Result<()>;
-
-const SOAKS: [(&str, Run); 13] = [
-    ("cache", cache::soak),
-    ("complete", || run(&COMPLETE)),
-    ("delivery", || run(&DELIVERY)),
-    ("jobs", || run(&JOBS)),
-    ("logs", || run(&LOGS)),
-    ("monitoring", || run(&MONITORING)),
-    ("outages", || run(&OUTAGES)),
-    ("plans", || run(&PLANS)),
-    ("releases", || run(&RELEASES)),
-    ("schema", || run(&SCHEMA)),
-    ("simulator", || run(&SIMULATOR)),
-    ("speed", || run(&SPEED)),
-    ("upgrade", || run(&UPGRADE)),
+const SOAKS: [(&str, Kind); 15] = [
+    ("cache", Kind::Cache),
+    ("complete", Kind::Tests(&COMPLETE)),
+    ("delivery", Kind::Tests(&DELIVERY)),
+    ("jobs", Kind::Tests(&JOBS)),
+    ("logs", Kind::Tests(&LOGS)),
+    ("monitoring", Kind::Tests(&MONITORING)),
+    ("outages", Kind::Tests(&OUTAGES)),
+    ("plans", Kind::Tests(&PLANS)),
+    ("releases", Kind::Tests(&RELEASES)),
+    ("reshard", Kind::Tests(&RESHARD)),
+    ("schema", Kind::Tests(&SCHEMA)),
+    ("simulator", Kind::Tests(&SIMULATOR)),
+    ("speed", Kind::Tests(&SPEED)),
+    ("upgrade", Kind::Upgrade),
+    ("variants", Kind::Tests(&VARIANTS)),
 ];
 
 const LIVE: Soak = Soak {
     priority: Priority::Shared,
+    at_once: 1,
     needs: Needs::Cluster,
     tests: &[],
     variables: &[],
@@ -204,6 +259,21 @@ const RELEASES: Soak = Soak {
     ..LIVE
 };
 
+const RESHARD: Soak = Soak {
+    tests: &["alone::resharding::"],
+    // The operator that is killed runs on this machine, beside the unoptimised tests.
+    prepare: |_, progress| {
+        let operator = [("orlop-controller", "orlop-operator")];
+        progress.step("compile the operator", || {
+            cargo::build(&workspace::root(), &operator, Profile::Dev)
+        })?;
+        Ok(Vec::new())
+    },
+    images: Some(Profile::Release),
+    priority: Priority::Highest,
+    ..LIVE
+};
+
 const SCHEMA: Soak = Soak {
     needs: Needs::Nothing,
     tests: &["operator/schema/orlop_schema::corpus::tests::validation_"],
@@ -234,31 +304,41 @@ const SPEED: Soak = Soak {
 
 const UPGRADE: Soak = Soak {
     tests: &["alone::upgrade::"],
-    prepare: released::prepare,
+    ..LIVE
+};
+
+const VARIANTS: Soak = Soak {
+    tests: variants::VARIANTS,
+    at_once: AT_ONCE,
     ..LIVE
 };
 
 /// Runs the tests of `bench reshard`, after an installation if `images` has a profile.
 pub(crate) fn reshard(images: Option<Profile>) -> Result<()> {
-    run(&Soak {
-        tests: &["alone::resharding::"],
-        // The operator that is killed runs on this machine, beside the unoptimised tests.
-        prepare: |_, progress| {
-            let operator = [("orlop-controller", "orlop-operator")];
-            progress.step("compile the operator", || {
-                cargo::build(&workspace::root(), &operator, Profile::Dev)
-            })?;
-            Ok(Vec::new())
-        },
-        images,
-        priority: Priority::Highest,
-        ..LIVE
-    })
+    run(&Soak { images, ..RESHARD }, "", RESHARD.prepare)
 }
 
-fn run(soak: &Soak) -> Result<()> {
+/// Tries each commit, also after a failure.
+fn upgrade(commits: &[&str]) -> Result<()> {
+    let mut stages = Stages::new();
+    for commit in commits {
+        stages.run_visibly(&format!("upgrade from {commit}"), || {
+            run(&UPGRADE, commit, |layout, progress| {
+                released::prepare(commit, layout, progress)
+            })
+        });
+    }
+    stages.finish()
+}
+
+/// `logs` is a folder below `target/soak`, or empty.
+fn run(
+    soak: &Soak,
+    logs: &str,
+    prepare: impl FnOnce(&Layout, Progress) -> Result<delivery::Variables>,
+) -> Result<()> {
     let root = workspace::root();
-    let pool = Pool::new(root.join("target/soak"));
+    let pool = Pool::new(root.join("target/soak").join(logs));
     let (mut stages, mut report) = (Stages::new(), Report::default());
     let jobs = report.step(&mut stages, "build", || {
         let programs = pool.progress.step("compile the tests", || {
@@ -267,36 +347,64 @@ fn run(soak: &Soak) -> Result<()> {
         if let Some(profile) = soak.images {
             up::with_smallest_example(profile)?;
         }
-        jobs(soak, &programs, pool.progress)
+        let mut jobs = jobs(soak, &programs)?;
+        let prepared = prepare(&Layout::of_this_checkout(), pool.progress)?;
+        for job in &mut jobs {
+            job.limit = LIMIT;
+            job.set(soak.variables);
+            job.set(&prepared);
+        }
+        Ok(jobs)
     });
     if let Some(jobs) = jobs {
         report.tests(&mut stages, "tests", || match soak.needs {
             Needs::Nothing => pool.run(jobs, 1),
             Needs::Services => with_services(jobs, |jobs| pool.run(jobs, 1)),
             Needs::Cluster | Needs::WholeCluster => {
-                pool.run_with(soak.priority, with_kubeconfig(jobs), 1)
+                let (alone, stories) = with_kubeconfig(jobs).into_iter().partition(runs_alone);
+                let mut outcomes = pool.run_with(soak.priority, stories, soak.at_once)?;
+                outcomes.extend(pool.run_with(soak.priority, alone, 1)?);
+                Ok(outcomes)
             }
         });
+        report.repeat(&mut stages, &pool, soak.priority);
     }
     report.finish(&stages)
 }
 
-fn jobs(soak: &Soak, programs: &Programs, progress: Progress) -> Result<Vec<Job>> {
+fn jobs(soak: &Soak, programs: &Programs) -> Result<Vec<Job>> {
     let mut jobs = programs.tests(soak.needs)?;
     if soak.needs == Needs::Cluster {
         jobs.extend(programs.tests(Needs::WholeCluster)?);
         jobs.extend(programs.soak_only()?);
     }
-    for text in soak.tests {
-        let exists = jobs.iter().any(|job| job.name().contains(text));
-        ensure!(exists, "no test has a name that contains {text}");
+    for start in soak.tests {
+        let exists = jobs.iter().any(|job| job.name().starts_with(start));
+        ensure!(exists, "no test has a name that begins with {start}");
     }
-    jobs.retain(|job| soak.tests.iter().any(|text| job.name().contains(text)));
-    let prepared = (soak.prepare)(&Layout::of_this_checkout(), progress)?;
-    for job in &mut jobs {
-        job.limit = LIMIT;
-        job.set(soak.variables);
-        job.set(&prepared);
-    }
+    jobs.retain(|job| soak.tests.iter().any(|start| job.name().starts_with(start)));
     Ok(jobs)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_upgrade_starts_from_all_released_commits_or_from_the_named_one() {
+        let commits = |words: &[&str]| {
+            let parsed = parse(Parser::from_args(words));
+            parsed
+                .map(|(_, commits)| commits)
+                .map_err(|it| it.to_string())
+        };
+        assert_eq!(commits(&["upgrade"]).unwrap(), released::COMMITS);
+        assert_eq!(
+            commits(&["upgrade", "--from=ad57d67"]).unwrap(),
+            ["ad57d67"]
+        );
+        let unknown = commits(&["upgrade", "--from=main"]).unwrap_err();
+        assert!(unknown.contains("02d7708, ad57d67"), "{unknown}");
+        assert!(commits(&["jobs", "--from=ad57d67"]).is_err());
+    }
 }

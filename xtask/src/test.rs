@@ -7,6 +7,7 @@ mod output;
 mod pool;
 mod priority;
 mod programs;
+mod repeat;
 mod report;
 mod services;
 
@@ -21,20 +22,19 @@ use self::pool::Outcome;
 pub(crate) use self::pool::{Job, Pool};
 pub(crate) use self::priority::Priority;
 use self::programs::only_computes;
-pub(crate) use self::programs::{Needs, Programs};
+pub(crate) use self::programs::{Needs, Programs, runs_alone};
 pub(crate) use self::report::Report;
 pub(crate) use self::services::{disruptions_of_broker, with_services};
 use crate::arguments::{Help, Verb, choose, text};
 use crate::cargo::Profile;
 use crate::cluster::{self, Layout};
-use crate::delivery::Variables;
 use crate::parallel::both;
 use crate::progress::Progress;
 use crate::stages::Stages;
-use crate::{conda, delivery, go, images, up, workspace};
+use crate::{delivery, go, images, soak, up, workspace};
 
 /// Most stories that run side by side. Fewer run on a busy machine.
-const AT_ONCE: usize = 8;
+pub(crate) const AT_ONCE: usize = 8;
 
 pub(crate) const VERB: Verb = Verb {
     name: "test",
@@ -49,7 +49,7 @@ pub(crate) const VERB: Verb = Verb {
             ),
             (
                 "--only TEXT",
-                "Of these, only tests whose name contains TEXT",
+                "Of these, only tests whose name contains TEXT, also those of `soak variants`",
             ),
         ],
     }),
@@ -92,11 +92,15 @@ fn run(args: &Args) -> anyhow::Result<()> {
     let built = report.step(&mut stages, "build", || {
         build(&root, &layout, args.part != Some(Part::Unit))
     });
-    if let Some((programs, variables)) = built {
+    if let Some(programs) = built {
+        if args.only.is_empty() {
+            report.step(&mut stages, "every live test belongs to a run", || {
+                soak::every_live_test_runs(&programs)
+            });
+        }
         let run = Run {
             layout,
             programs,
-            variables,
             durations: Durations::read(),
             pool: Pool::new(root.join("target/tests")),
             only: &args.only,
@@ -119,33 +123,26 @@ fn run(args: &Args) -> anyhow::Result<()> {
 }
 
 /// Builds the tests and everything that takes long to build for the local Kubernetes.
-fn build(
-    root: &Path,
-    layout: &Layout,
-    with_cluster: bool,
-) -> anyhow::Result<(Programs, Variables)> {
+fn build(root: &Path, layout: &Layout, with_cluster: bool) -> anyhow::Result<Programs> {
     let progress = Progress::new();
     let tests = || progress.step("compile the tests", || Programs::build(root, false));
-    both(tests, || {
+    let others = || {
         if !with_cluster {
             // The tests of the chart need it.
-            return go::helm(layout, progress).map(|_| Variables::new());
+            return go::helm(layout, progress).map(drop);
         }
-        // Argo CD comes second, because it shares most packages with Kubernetes.
-        let programs = || {
-            cluster::up(layout, progress)?;
-            delivery::prepare_test(layout, progress)
+        let packages = || {
+            images::prepare(root, progress)?;
+            delivery::prepare_test(progress)
         };
-        let (variables, ()) = both(programs, || images::prepare(root, progress))?;
-        Ok(variables)
-    })
+        both(|| cluster::up(layout, progress), packages).map(drop)
+    };
+    both(tests, others).map(|(programs, ())| programs)
 }
 
 struct Run<'a> {
     layout: Layout,
     programs: Programs,
-    /// For the tests of the cluster.
-    variables: Variables,
     durations: Durations,
     pool: Pool,
     /// Part of the names of the tests that need the cluster.
@@ -186,6 +183,7 @@ impl Run<'_> {
                 )
             },
         );
+        report.repeat(stages, &self.pool, Priority::Shared);
         if report.outcomes().is_empty() {
             report.step(stages, "selection", || -> anyhow::Result<()> {
                 bail!("no test has a name that contains {:?}", self.only)
@@ -213,15 +211,8 @@ impl Run<'_> {
     fn jobs(&self, needs: Needs) -> anyhow::Result<Vec<Job>> {
         let mut jobs = self.programs.tests(needs)?;
         jobs.retain(|job| job.name().contains(self.only));
-        if needs == Needs::Cluster && !conda::is_available() {
-            let needs_it = |job: &mut Job| job.name().contains(delivery::TESTS_OF_OPENTOFU);
-            for job in jobs.extract_if(.., needs_it) {
-                let line = format!("  not run, because micromamba is missing: {}", job.name());
-                self.pool.progress.line(&line);
-            }
-        }
-        for job in &mut jobs {
-            job.set(&self.variables);
+        if self.only.is_empty() {
+            jobs.retain(|job| !soak::is_variant(&job.name()));
         }
         self.durations.sort(&mut jobs);
         Ok(jobs)

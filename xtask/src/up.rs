@@ -33,6 +33,7 @@ pub(crate) const VERB: Verb = Verb {
                 "The registry to push the images to, from which that cluster pulls them",
             ),
             ("--cluster-only", "Only start the local Kubernetes"),
+            ("--compile-only", "Only compile the local Kubernetes"),
             (
                 "--release",
                 "Compile with the release profile, as always with --push",
@@ -47,17 +48,19 @@ struct Args {
     /// Context and registry.
     other_cluster: Option<(String, String)>,
     cluster_only: bool,
+    compile_only: bool,
     profile: Profile,
 }
 
 fn parse(mut parser: Parser) -> Result<Args, Error> {
     let (mut example, mut context, mut registry) = (None, None, None);
-    let (mut cluster_only, mut profile) = (false, Profile::Dev);
+    let (mut cluster_only, mut compile_only, mut profile) = (false, false, Profile::Dev);
     while let Some(argument) = parser.next()? {
         match argument {
             Arg::Long("context") => context = Some(text(&mut parser)?),
             Arg::Long("push") => registry = Some(text(&mut parser)?),
             Arg::Long("cluster-only") => cluster_only = true,
+            Arg::Long("compile-only") => compile_only = true,
             Arg::Long("release") => profile = Profile::Release,
             Arg::Value(path) if example.is_none() => example = Some(PathBuf::from(path)),
             other => return Err(other.unexpected()),
@@ -68,13 +71,14 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
         (None, None) => None,
         _ => return Err("--context and --push must be used together".into()),
     };
-    if cluster_only && other_cluster.is_some() {
-        return Err("--cluster-only cannot be used with --context".into());
+    if (cluster_only || compile_only) && other_cluster.is_some() {
+        return Err("--cluster-only and --compile-only cannot be used with --context".into());
     }
     Ok(Args {
         example: example.unwrap_or_else(|| "examples/shop".into()),
         other_cluster,
         cluster_only,
+        compile_only,
         profile,
     })
 }
@@ -82,6 +86,9 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
 fn run(args: &Args) -> anyhow::Result<()> {
     let layout = Layout::of_this_checkout();
     let progress = Progress::new();
+    if args.compile_only {
+        return go::cluster(&layout, progress).map(drop);
+    }
     if args.cluster_only {
         cluster::up(&layout, progress)?;
         return Ok(());

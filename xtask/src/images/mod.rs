@@ -29,8 +29,6 @@ pub(crate) use selection::{Selection, of_operator};
 
 /// The registry in the names of images in manifests and in the local cluster.
 pub(crate) const LOCAL_REGISTRY: &str = "orlop.dev";
-/// Tag of the images of the released version.
-pub(crate) const RELEASED: &str = "released";
 
 /// File in `target/images` with the images that were built last.
 const LIST: &str = "images.json";
@@ -82,9 +80,9 @@ pub(crate) fn build(
     let earlier = read_list(&list);
     let mut definitions = definition::read_all(&root.join("runtime-services/images"))?;
     definitions.retain(|definition| selection.includes(definition, &earlier));
-    if matches!(selection, Selection::Released) {
+    if let Selection::Released { tag } = selection {
         for definition in &mut definitions {
-            definition.aliases = vec![format!("{}:{RELEASED}", definition.name)];
+            definition.aliases = vec![format!("{}:{tag}", definition.name)];
         }
     }
 

@@ -25,8 +25,10 @@ pub(crate) enum Selection {
     For(String),
     /// All images that the operator uses, and those of the manifests.
     OperatorAnd(String),
-    /// All images that the operator uses, of an older version. They get the tag `released`.
-    Released,
+    /// All images that the operator uses, of an older version. They also get this tag.
+    Released {
+        tag: String,
+    },
 }
 
 /// Names of the images that the operator uses.
@@ -39,7 +41,7 @@ impl Selection {
     pub(super) fn includes(&self, definition: &Definition, earlier: &[Image]) -> bool {
         let manifests = match self {
             Self::All => return true,
-            Self::Released => return of_operator().any(|name| name == definition.name),
+            Self::Released { .. } => return of_operator().any(|name| name == definition.name),
             Self::For(manifests) | Self::OperatorAnd(manifests) => manifests,
         };
         let is_named = definition

@@ -10,9 +10,10 @@ use crate::workspace;
 
 /// Beginnings of the names of long jobs that use one core at most. They start first in the first run on
 /// a machine.
-const EXPECTED_LONG: [&str; 4] = [
+const EXPECTED_LONG: [&str; 5] = [
     "operator/schema/",
-    "stories::releases::workers::",
+    "stories::application_jobs::",
+    "stories::cache_changes::",
     "stories::shop::",
     "stories::workers::",
 ];
@@ -78,6 +79,7 @@ mod tests {
             folder: "/".into(),
             variables: Vec::new(),
             limit: Duration::ZERO,
+            is_live: false,
         };
         let durations = Durations {
             file: None,

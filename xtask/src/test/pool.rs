@@ -13,6 +13,7 @@ use anyhow::{Context, Result, anyhow};
 use super::machine::Machine;
 use super::output::{Output, tail};
 use super::priority::Priority;
+use super::repeat::has_only_missed_a_deadline;
 use crate::progress::Progress;
 use crate::{cargo, process_tree};
 
@@ -37,10 +38,12 @@ pub(crate) struct Job {
     pub(crate) folder: PathBuf,
     pub(crate) variables: Vec<(String, OsString)>,
     pub(crate) limit: Duration,
+    /// Whether it is a test of the local Kubernetes.
+    pub(crate) is_live: bool,
 }
 
 /// The result of a job.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Outcome {
     pub(crate) name: String,
     pub(crate) took: Duration,
@@ -49,6 +52,10 @@ pub(crate) struct Outcome {
     /// Names of the tests that failed.
     pub(crate) failed: Vec<String>,
     pub(crate) figures: Vec<String>,
+    /// The job, if it has only missed a deadline and may run again.
+    pub(super) repeatable: Option<Job>,
+    /// Whether it has passed only in its second run.
+    pub(super) is_flaky: bool,
 }
 
 impl Job {
@@ -108,6 +115,9 @@ impl Job {
         {
             failed.push(format!("{} ({problem})", self.name()));
         }
+        let is_repeatable = self.is_live
+            && !failed.is_empty()
+            && has_only_missed_a_deadline(log, took >= self.limit);
         Outcome {
             name: self.name(),
             took,
@@ -115,6 +125,8 @@ impl Job {
             passed: output.passed.unwrap_or(usize::from(problem.is_none())),
             failed,
             figures: output.figures,
+            repeatable: is_repeatable.then(|| self.clone()),
+            is_flaky: false,
         }
     }
 }
@@ -140,6 +152,16 @@ impl Pool {
     /// Runs the jobs in their order, at most `at_once` at the same time, and prints each result.
     pub(crate) fn run(&self, jobs: Vec<Job>, at_once: usize) -> Result<Vec<Outcome>> {
         self.run_with(Priority::Shared, jobs, at_once)
+    }
+
+    /// Runs a job for the second time. The log of its first run is kept.
+    pub(super) fn run_again(&self, priority: Priority, job: Job) -> Result<Outcome> {
+        let pool = Self {
+            logs: self.logs.join("repeated"),
+            ..*self
+        };
+        let mut outcomes = pool.run_with(priority, vec![job], 1)?;
+        outcomes.pop().context("the job has no outcome")
     }
 
     /// As [`Self::run`]. The limit of a job is the time on the clock, with any priority.
@@ -252,10 +274,10 @@ impl Running {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
 
-    fn job(script: &str, test: Option<&str>) -> Job {
+    pub(in crate::test) fn job(script: &str, test: Option<&str>) -> Job {
         Job {
             program: "shell".to_owned(),
             test: test.map(str::to_owned),
@@ -264,14 +286,19 @@ mod tests {
             folder: "/".into(),
             variables: vec![("GREETING".to_owned(), "hello".into())],
             limit: Duration::from_mins(1),
+            is_live: false,
+        }
+    }
+
+    pub(in crate::test) fn pool(name: &str) -> Pool {
+        Pool {
+            has_capacity: |_, _| true,
+            ..Pool::new(std::env::temp_dir().join(format!("orlop-{name}-{}", std::process::id())))
         }
     }
 
     fn run_all(name: &str, jobs: Vec<Job>) -> Vec<Outcome> {
-        let pool = Pool {
-            has_capacity: |_, _| true,
-            ..Pool::new(std::env::temp_dir().join(format!("orlop-{name}-{}", std::process::id())))
-        };
+        let pool = pool(name);
         let mut outcomes = pool.run(jobs, 2).unwrap();
         fs::remove_dir_all(&pool.logs).unwrap();
         outcomes.sort_by(|one, other| one.name.cmp(&other.name));

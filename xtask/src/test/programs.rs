@@ -85,6 +85,7 @@ impl Programs {
             folder: layout.modules().join(package),
             variables: variables.to_vec(),
             limit: TEST_LIMIT,
+            is_live: false,
         }));
         jobs
     }
@@ -140,8 +141,14 @@ impl Programs {
             folder: program.package.clone(),
             variables: Vec::new(),
             limit: TEST_LIMIT,
+            is_live: self.is_live(program),
         }
     }
+}
+
+/// Whether a live test needs the local Kubernetes for itself.
+pub(crate) fn runs_alone(job: &Job) -> bool {
+    job.program.starts_with(ALONE)
 }
 
 /// Whether a job with unit tests may run with the lowest priority.

@@ -2,7 +2,9 @@
 
 use anyhow::{Result, bail, ensure};
 
-use super::pool::Outcome;
+use super::pool::{Outcome, Pool};
+use super::priority::Priority;
+use super::repeat::repeat;
 use crate::progress::print_result;
 use crate::stages::Stages;
 
@@ -53,7 +55,9 @@ impl Report {
             for group in run() {
                 match group {
                     Ok(outcomes) => {
-                        failed += outcomes.iter().map(|it| it.failed.len()).sum::<usize>();
+                        // A later stage decides about the tests that can run again.
+                        let decided = outcomes.iter().filter(|it| it.repeatable.is_none());
+                        failed += decided.map(|it| it.failed.len()).sum::<usize>();
                         self.outcomes.extend(outcomes);
                     }
                     Err(error) => errors.push(format!("{error:#}")),
@@ -65,6 +69,17 @@ impl Report {
             }
             ensure!(failed == 0, "{failed} failed");
             Ok(())
+        });
+    }
+
+    /// Runs a stage for the live tests that have only missed a deadline, if there are any.
+    pub(crate) fn repeat(&mut self, stages: &mut Stages, pool: &Pool, priority: Priority) {
+        if self.outcomes.iter().all(|it| it.repeatable.is_none()) {
+            return;
+        }
+        // If the stage fails, a test keeps its failure.
+        stages.run_visibly("tests that missed a deadline, once more", || {
+            repeat(&mut self.outcomes, |job| pool.run_again(priority, job))
         });
     }
 
@@ -90,7 +105,7 @@ impl Report {
         self.broken.iter().chain(tests).collect()
     }
 
-    fn text(&self) -> String {
+    pub(super) fn text(&self) -> String {
         let mut lines = Vec::new();
         let mut by_duration: Vec<_> = self.outcomes.iter().collect();
         by_duration.sort_by_key(|outcome| std::cmp::Reverse(outcome.took));
@@ -105,6 +120,11 @@ impl Report {
                 lines.extend([String::new(), name.clone()]);
                 lines.extend(figures.iter().map(|figure| format!("  {figure}")));
             }
+        }
+        let flaky: Vec<_> = self.outcomes.iter().filter(|it| it.is_flaky).collect();
+        if !flaky.is_empty() {
+            lines.push("\nflaky, passed only in the second run:".to_owned());
+            lines.extend(flaky.iter().map(|outcome| format!("  {}", outcome.name)));
         }
         let failed = self.failed();
         if !failed.is_empty() {
@@ -130,6 +150,7 @@ mod tests {
             passed,
             failed: failed.iter().map(|name| (*name).to_owned()).collect(),
             figures: vec!["figure: a.ready 3 s".to_owned()],
+            ..Outcome::default()
         }
     }
 

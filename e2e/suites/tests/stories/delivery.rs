@@ -1,5 +1,5 @@
-//! Delivery with Argo CD, Terraform and GitHub Actions. `cargo xtask soak delivery` also runs the ignored
-//! tests.
+//! Delivery with Argo CD, Terraform and GitHub Actions. The ignored tests need other programs, which
+//! `cargo xtask soak delivery` builds or installs.
 
 mod argocd;
 mod plan_action;

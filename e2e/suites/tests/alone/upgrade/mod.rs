@@ -1,9 +1,9 @@
-//! An upgrade of the operator from the first release, while the shop example is in use.
+//! An upgrade of the operator from a released commit, while the shop example is in use.
 
 use std::{
     collections::BTreeMap,
     env, iter,
-    path::PathBuf,
+    path::{Path, PathBuf},
     sync::atomic::{AtomicBool, Ordering},
     time::Duration,
 };
@@ -67,7 +67,7 @@ const COMMANDS: [&str; 20] = [
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs the released images: cargo xtask soak upgrade"]
-async fn an_upgrade_from_the_first_release_loses_no_request_row_key_or_job() -> Result<()> {
+async fn an_upgrade_from_a_released_commit_loses_no_request_row_key_or_job() -> Result<()> {
     let released = Version::released()?;
     let current = Version::current()?;
     in_namespace("upgrade", async |namespace| {
@@ -91,6 +91,7 @@ async fn upgrade(namespace: &TestNamespace, released: &Version, current: &Versio
         keys.set(key).await?;
     }
     let containers = data_containers(namespace).await?;
+    let had_proxy = has_proxy(namespace).await?;
 
     let shop = Shop::open(namespace).await?;
     let load = Load::start(shop.edge, &RequestStream::plain(REQUESTS_PER_SECOND));
@@ -117,14 +118,19 @@ async fn upgrade(namespace: &TestNamespace, released: &Version, current: &Versio
         now == containers,
         "containers of data services were restarted: {containers:#?} are now {now:#?}"
     );
-    let proxy = Cache::of(namespace, CACHE).proxy_deployment().await?;
     ensure!(
-        proxy.is_none(),
-        "the upgrade has added a proxy to the cache"
+        has_proxy(namespace).await? == had_proxy,
+        "the upgrade has added or removed the proxy of the cache"
     );
     manifests_still_work(namespace, released).await?;
     commands_still_work(namespace, released).await?;
     Box::pin(the_cache_gets_a_proxy_and_grows(namespace, manifest)).await
+}
+
+/// The caches of the first released commit have none.
+async fn has_proxy(namespace: &TestNamespace) -> Result<bool> {
+    let proxy = Cache::of(namespace, CACHE).proxy_deployment().await?;
+    Ok(proxy.is_some())
 }
 
 async fn the_cache_gets_a_proxy_and_grows(namespace: &TestNamespace, shop: Value) -> Result<()> {
@@ -176,7 +182,10 @@ async fn no_key_is_lost(namespace: &TestNamespace) -> Result<()> {
 
 async fn manifests_still_work(namespace: &TestNamespace, released: &Version) -> Result<()> {
     // They contain every field of every kind.
-    let samples = released.file("crds/src/schema/corpus");
+    let folders = ["operator/schema/src/corpus", "crds/src/schema/corpus"];
+    let mut folders = folders.into_iter().map(|folder| released.file(folder));
+    let samples = folders.find(|folder| Path::new(folder).exists());
+    let samples = samples.context("the released commit has no sample manifests")?;
     let apply = [
         "apply",
         "--server-side",
@@ -205,9 +214,11 @@ async fn commands_still_work(namespace: &TestNamespace, released: &Version) -> R
     Ok(())
 }
 
-/// Id of the container in each pod of a data service. It changes with every restart.
+/// Id of the container in each pod of a data service. It changes with every restart. The pods of a
+/// proxy hold no data and belong to no StatefulSet; an upgrade replaces them.
 async fn data_containers(namespace: &TestNamespace) -> Result<BTreeMap<String, String>> {
-    let tiers = "orlop.dev/owner-kind in (BrokerTier,CacheTier,DatabaseTier)";
+    let tiers = "orlop.dev/owner-kind in (BrokerTier,CacheTier,DatabaseTier),\
+                 statefulset.kubernetes.io/pod-name";
     let pods = namespace.api::<Pod>();
     let pods = pods.list(&ListParams::default().labels(tiers)).await?;
     let container = |pod: Pod| {
@@ -221,7 +232,7 @@ async fn data_containers(namespace: &TestNamespace) -> Result<BTreeMap<String, S
     pods.into_iter().map(container).collect()
 }
 
-/// A client that needs no proxy, as the released version has none.
+/// A client that needs no proxy, as the first released commit has none.
 async fn cache(namespace: &TestNamespace) -> Result<ClusterClient> {
     let cache = Cache::of(namespace, CACHE);
     ClusterClient::connect(&cache, &cache.password().await?, CACHE_TIMEOUT).await
@@ -235,7 +246,7 @@ struct Version {
 }
 
 impl Version {
-    /// `None` without the variables of the soak run.
+    /// Fails without the variables of the soak run.
     fn released() -> Result<Self> {
         Ok(Self {
             chart: env::var_os(RELEASED_CHART).context(RELEASED_CHART)?.into(),

@@ -10,8 +10,8 @@ use k8s_openapi::api::core::v1::ResourceQuota;
 use kube::api::DeleteParams;
 use orlop_crds::{AppPlatform, AppService, release::CommandOutcome};
 use orlop_suites::{
-    EmptyRegistry, ReleaseTarget, TestNamespace, WAIT_MAX, document, eventually, figure, fixture,
-    get, in_namespace, readiness, send, with,
+    EmptyRegistry, ReleaseTarget, TestNamespace, WAIT_MAX, document, eventually, eventually_intact,
+    figure, fixture, get, in_namespace, readiness, send, with,
 };
 use serde_json::{Value, json};
 
@@ -19,6 +19,7 @@ use self::instance::ArgoCd;
 use super::volume_claims;
 
 #[tokio::test]
+#[ignore = "cargo xtask soak delivery"]
 async fn an_application_is_synced_reports_a_broken_image_and_keeps_its_data() -> Result<()> {
     in_namespace("argocd", async |namespace| {
         let argo = ArgoCd::start(namespace).await?;
@@ -41,7 +42,7 @@ async fn the_shop_is_synced_reports_a_broken_image_and_keeps_its_data_when_prune
         change_break_and_prune(&argo, namespace, shop.clone(), "/spec/services/1").await?;
         argo.deliver(&[&shop], "Healthy").await?;
         let edge = namespace.edge_address("shop").await?;
-        eventually(WAIT_MAX, "the product is still there", async || {
+        eventually_intact(WAIT_MAX, "the product is still there", async || {
             let response = get(edge, &product).await?;
             ensure!(response.body.contains("lantern"), "{}", response.status);
             Ok(())

@@ -18,6 +18,7 @@ use super::{Scratch, prepared, repository, volume_claims};
 const TOFU_WITHIN: Duration = Duration::from_mins(15);
 
 #[tokio::test]
+#[ignore = "cargo xtask soak delivery"]
 async fn an_application_from_variables_is_changed_restored_and_destroyed() -> Result<()> {
     in_namespace("tofu-variables", async |namespace| {
         let tofu = Tofu::example(namespace, "from-variables").await?;

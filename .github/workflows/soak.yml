@@ -1,0 +1,71 @@
+name: Soak
+
+on:
+  schedule:
+  - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency: soak
+
+jobs:
+  soak:
+    strategy:
+      fail-fast: false
+      matrix:
+        # A test of xtask compares this list with the names of `cargo xtask soak`.
+        name:
+        - cache
+        - complete
+        - delivery
+        - jobs
+        - logs
+        - monitoring
+        - outages
+        - plans
+        - releases
+        - reshard
+        - schema
+        - simulator
+        - speed
+        - upgrade
+        - variants
+    runs-on: ubuntu-24.04
+    # The most that GitHub allows. The soak ends earlier, so that its logs are uploaded.
+    timeout-minutes: 360
+    # The local Kubernetes needs Debian, root, and its own cgroups, mounts and network namespaces.
+    container:
+      image: rust:1.95-bookworm
+      options: --privileged --cgroupns=host --init
+    steps:
+    - uses: actions/checkout@v5
+      with:
+        persist-credentials: false
+        # `upgrade` builds the released commits.
+        fetch-depth: 0
+    - uses: actions/setup-go@v6
+      with:
+        go-version-file: e2e/cluster/go.mod
+        cache-dependency-path: e2e/**/go.sum
+    # `delivery` and `logs` install OpenTofu and OpenSearch with micromamba.
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
+    # The checkout belongs to the user of the runner.
+    - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+    - run: cargo xtask soak "$NAME"
+      timeout-minutes: 345
+      env:
+        NAME: ${{ matrix.name }}
+    # Also after a success, because the log of a flaky test shows what to mend.
+    - if: ${{ !cancelled() }}
+      uses: actions/upload-artifact@v4
+      with:
+        name: logs-${{ matrix.name }}
+        path: |
+          target/soak
+          target/cluster/logs
+        if-no-files-found: ignore
+        retention-days: 7
