@@ -14,8 +14,8 @@ use crate::{
 
 pub use command::{Command, InvalidCommand, Verb};
 pub use record::{
-    CommandOutcome, CommandStatus, Hold, HoldReason, Promotion, ReleasePhase, ReleaseRecord,
-    ReleaseStatus, Shortage,
+    CommandOutcome, CommandStatus, Hold, HoldOrigin, HoldReason, Promotion, ReleasePhase,
+    ReleaseRecord, ReleaseStatus, Shortage,
 };
 
 /// Annotation on an AppService or a WorkerPool with a [`Command`] for its release.
@@ -53,8 +53,8 @@ pub struct ReleaseStrategy {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub promote: Option<Promote>,
 
-    /// Access to the new revision before it is promoted. Default: all replicas, without access
-    /// through the edge.
+    /// Access to the new revision before it is promoted. Not allowed with a volume for one writer.
+    /// Default: all replicas, without access through the edge.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preview: Option<Preview>,
 
@@ -76,7 +76,7 @@ pub struct ReleaseStrategy {
     pub drain: Option<Duration>,
 
     /// Time for which the previous revision keeps running after the drain, so that `undo` does not
-    /// have to start it. Default: 1m.
+    /// have to start it. Default: 1m, and always 0s with a volume for one writer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::duration_between("0s", "24h")))]
     pub keep_old: Option<Duration>,
@@ -367,7 +367,8 @@ pub struct PrometheusCheck {
 #[serde(rename_all = "camelCase")]
 pub struct WorkerRelease {
     /// `Handover`: the previous workers take no more jobs when the new ones are ready. `Overlap`:
-    /// both take jobs until the new revision is promoted. Default: `Handover`.
+    /// both take jobs until the new revision is promoted, which needs volumes with `ReadWriteMany`.
+    /// Default: `Handover`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mode: Option<HandoverMode>,
     /// Condition for the start of the new workers with `Handover`, or for the end of the previous

@@ -23,6 +23,10 @@ pub struct ReleaseRecord {
     /// Reason why the declared revision is held back. Absent if it is not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold: Option<Hold>,
+    /// Revision that got the requests although the operator could not connect to it, usually because
+    /// of a NetworkPolicy. Absent if the last switch was verified by connections.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unverified_revision: Option<String>,
     /// ResourceQuota that is too small for the next pods. They start when it is large enough.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shortage: Option<Shortage>,
@@ -194,7 +198,7 @@ pub enum Promotion {
 }
 
 /// Reason why the declared revision is held back. The hold ends when another revision is declared
-/// or this one is promoted.
+/// or this one is promoted. A changed ConfigMap or Secret does not release what a user took back.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Hold {
@@ -208,6 +212,22 @@ pub struct Hold {
     pub message: String,
     /// Time at which the revision was held back.
     pub since: Time,
+    /// Revisions at the time of `undo` or `abort`. Absent until a ConfigMap or Secret changes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<HoldOrigin>,
+}
+
+/// Revisions at the time of `undo` or `abort`. Their difference is what the user took back.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct HoldOrigin {
+    /// Revision that the user took back.
+    pub revision: String,
+    /// Revision to which the user returned.
+    pub instead: String,
+    /// Revision with changed values whose release has failed. It is not tried again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failed: Option<String>,
 }
 
 /// Reason why a revision is held back.
@@ -226,6 +246,16 @@ pub enum HoldReason {
     CheckFailed,
     /// It lost all its replicas several times after it got requests.
     Died,
+    /// The operator could not connect to make a check, so nothing is known against the revision.
+    Unreachable,
+}
+
+impl HoldReason {
+    /// Whether a user took the revision back, and not the operator.
+    #[must_use]
+    pub const fn is_by_user(self) -> bool {
+        matches!(self, Self::Aborted | Self::Undone)
+    }
 }
 
 /// Command and its result.

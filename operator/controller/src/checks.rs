@@ -6,16 +6,19 @@ use futures::future::join_all;
 use http::{Method, StatusCode, Uri};
 use jiff::Timestamp;
 use orlop_plan::{
-    CheckRequest, ChecksSource, ReadFailure,
-    check::{Address, CheckResults, CheckTarget},
+    CheckRequest, ChecksSource,
+    check::{Address, CheckFailure, CheckResults, CheckTarget},
 };
 use serde_json::Value;
 use tokio::time::timeout;
 
 use crate::http_client::Connection;
 
-/// Deadline of one check. A slower revision counts as unreachable.
+/// Deadline of one check. A slower answer of a revision is a bad one.
 const DEADLINE: Duration = Duration::from_secs(3);
+/// Deadline of a connection. It allows for one lost packet, which Linux repeats after 1 s. It is
+/// shorter than [`DEADLINE`], so that dropped packets do not look like a slow revision.
+const CONNECT_DEADLINE: Duration = Duration::from_secs(2);
 /// Part of an answer that is searched for a text.
 const BODY_BYTES: usize = 64 << 10;
 /// Longest quoted part of an answer.
@@ -25,44 +28,53 @@ const QUOTE_CHARS: usize = 120;
 pub(crate) async fn run(source: &ChecksSource, earlier: &CheckResults) -> CheckResults {
     let now = Timestamp::now();
     let due = source.requests.iter().filter(|it| earlier.is_due(it, now));
-    let results = due.map(|request| async move {
-        let result = match timeout(DEADLINE, check(request)).await {
-            Ok(result) => result,
-            Err(_) => Err(format!("no answer within {} s", DEADLINE.as_secs())),
-        };
-        (request, result)
-    });
+    let results = due.map(|request| async move { (request, check(request).await) });
     CheckResults::of_round(now, join_all(results).await)
 }
 
-/// Makes one check. An error is the cause of its failure.
-async fn check(request: &CheckRequest) -> Result<(), String> {
+/// Makes one check.
+async fn check(request: &CheckRequest) -> Result<(), CheckFailure> {
+    let late = || format!("no answer within {} s", DEADLINE.as_secs());
+    let bad = |_| CheckFailure::Bad(late());
     match &request.target {
-        CheckTarget::Connect { address, times } => reach(address, *times).await,
+        CheckTarget::Connect { address, times } => {
+            let reached = timeout(DEADLINE, reach(address, *times));
+            reached.await.map_err(bad)?
+        }
         CheckTarget::Http {
             address,
             status,
             body,
-        } => http(address, *status, body.as_deref()).await,
+        } => {
+            let answered = timeout(DEADLINE, http(address, *status, body.as_deref()));
+            answered.await.map_err(bad)?
+        }
         CheckTarget::Prometheus {
             url,
             query,
             min,
             max,
         } => {
-            let number = prometheus(url, query).await?;
-            within(number, min.as_deref(), max.as_deref())
+            let number = timeout(DEADLINE, prometheus(url, query)).await;
+            let number = number.map_err(|_| CheckFailure::Unreachable(late()))??;
+            within(number, min.as_deref(), max.as_deref()).map_err(CheckFailure::Bad)
         }
     }
+}
+
+async fn connect(host: &str, port: u16) -> Result<Connection, CheckFailure> {
+    let opened = timeout(CONNECT_DEADLINE, Connection::open(host, port, None)).await;
+    let late = || format!("no connection within {} s", CONNECT_DEADLINE.as_secs());
+    let opened = opened.map_err(|_| CheckFailure::Unreachable(late()))?;
+    opened.map_err(|failure| CheckFailure::Unreachable(failure.to_string()))
 }
 
 /// Connects `times` times. A Service may forward each new connection to another pod. Any answer is
 /// enough, since the service may not use HTTP/1. Without a path, the connection is enough: other
 /// protocols may not answer to HTTP at all.
-async fn reach(at: &Address, times: u32) -> Result<(), String> {
+async fn reach(at: &Address, times: u32) -> Result<(), CheckFailure> {
     for _ in 0..times {
-        let connection = Connection::open(&at.ip.to_string(), at.port, None).await;
-        let mut connection = connection.map_err(|failure| failed(at, &failure))?;
+        let mut connection = connect(&at.ip.to_string(), at.port).await?;
         if !at.path.is_empty()
             && let Err(failure) = connection.peek(&at.path, 0).await
         {
@@ -72,47 +84,29 @@ async fn reach(at: &Address, times: u32) -> Result<(), String> {
     Ok(())
 }
 
-async fn http(at: &Address, status: u16, text: Option<&str>) -> Result<(), String> {
+async fn http(at: &Address, status: u16, text: Option<&str>) -> Result<(), CheckFailure> {
     let bytes = if text.is_some() { BODY_BYTES } else { 0 };
-    let answer = get(at, bytes).await;
-    let (found, body) = answer.map_err(|failure| failed(at, &failure))?;
-    if found.as_u16() != status {
-        return Err(format!(
-            "GET {} gives status {} instead of {status}",
-            at.path,
-            found.as_u16()
-        ));
+    let connection = connect(&at.ip.to_string(), at.port).await?;
+    let answer = connection.named(&at.host).peek(&at.path, bytes).await;
+    let bad = |cause: String| CheckFailure::Bad(format!("GET {}{cause}", at.path));
+    let answer = answer.map_err(|failure| bad(format!(": {failure}")))?;
+    let found = answer.status.as_u16();
+    if found != status {
+        return Err(bad(format!(" gives status {found} instead of {status}")));
     }
     match text {
-        Some(text) if !body.contains(text) => {
-            Err(format!("GET {} gives an answer without '{text}'", at.path))
+        Some(text) if !String::from_utf8_lossy(&answer.body).contains(text) => {
+            Err(bad(format!(" gives an answer without '{text}'")))
         }
         _ => Ok(()),
     }
 }
 
-async fn get(at: &Address, bytes: usize) -> Result<(StatusCode, String), ReadFailure> {
-    let connection = Connection::open(&at.ip.to_string(), at.port, None).await?;
-    let answer = connection.named(&at.host).peek(&at.path, bytes).await?;
-    Ok((
-        answer.status,
-        String::from_utf8_lossy(&answer.body).into_owned(),
-    ))
-}
-
-fn failed(at: &Address, failure: &ReadFailure) -> String {
-    if at.path.is_empty() {
-        return failure.to_string();
-    }
-    format!("GET {}: {failure}", at.path)
-}
-
 /// Current result of a query, which must be a single number.
-async fn prometheus(url: &str, query: &str) -> Result<f64, String> {
-    let failed = |failure: ReadFailure| format!("Prometheus {failure}");
+async fn prometheus(url: &str, query: &str) -> Result<f64, CheckFailure> {
     let address: Uri = url
         .parse()
-        .map_err(|error| format!("'{url}' is not an address: {error}"))?;
+        .map_err(|error| CheckFailure::Bad(format!("'{url}' is not an address: {error}")))?;
     let host = address.host().unwrap_or_default();
     let port = address.port_u16().unwrap_or(80);
     let query: String = form_urlencoded::Serializer::new(String::new())
@@ -122,17 +116,23 @@ async fn prometheus(url: &str, query: &str) -> Result<f64, String> {
         "{}/api/v1/query?{query}",
         address.path().trim_end_matches('/')
     );
-    let mut connection = Connection::open(host, port, None).await.map_err(failed)?;
+    let mut connection = connect(host, port).await?;
     let answer = connection.ask(&Method::GET, &path, None).await;
-    let answer = answer.map_err(failed)?;
+    let answer = answer.map_err(|failure| CheckFailure::Unreachable(failure.to_string()))?;
     let body = String::from_utf8_lossy(&answer.body);
     if answer.status != StatusCode::OK {
         let body: String = body.chars().take(QUOTE_CHARS).collect();
-        return Err(format!("Prometheus gives status {}: {body}", answer.status));
+        let cause = format!("Prometheus gives status {}: {body}", answer.status);
+        // Prometheus answers 503 while it starts or is overloaded, and 400 or 422 to a wrong query.
+        return Err(if answer.status.is_server_error() {
+            CheckFailure::Unreachable(cause)
+        } else {
+            CheckFailure::Bad(cause)
+        });
     }
     let value = serde_json::from_str(&body)
-        .map_err(|error| format!("Prometheus gives an answer that is not JSON: {error}"))?;
-    number(&value)
+        .map_err(|error| format!("Prometheus gives an answer that is not JSON: {error}"));
+    value.and_then(|it| number(&it)).map_err(CheckFailure::Bad)
 }
 
 /// Number in a scalar or in a vector with one sample:
@@ -267,7 +267,35 @@ mod tests {
         assert_eq!(reach(&at, 3).await, Ok(()));
         drop(listener);
         let refused = reach(&at, 3).await.unwrap_err();
-        assert!(!refused.contains("GET"), "{refused}");
+        assert!(
+            matches!(refused, CheckFailure::Unreachable(_)),
+            "{refused:?}"
+        );
+    }
+
+    #[tokio::test]
+    async fn a_closed_port_and_an_unavailable_prometheus_are_no_bad_answers() {
+        let gone = address(&listen().await);
+        let refused = http(&gone, 200, None).await.unwrap_err();
+        assert!(
+            matches!(refused, CheckFailure::Unreachable(_)),
+            "{refused:?}"
+        );
+        let ask = async |answer| {
+            let at = server(answer).await;
+            let url = format!("http://{}:{}", at.ip, at.port);
+            prometheus(&url, "up").await.unwrap_err()
+        };
+        let starting = ask(UNAVAILABLE).await;
+        assert!(
+            matches!(starting, CheckFailure::Unreachable(_)),
+            "{starting:?}"
+        );
+        let wrong_query = ask(b"HTTP/1.1 400 Bad Request\r\ncontent-length: 0\r\n\r\n").await;
+        assert!(
+            matches!(wrong_query, CheckFailure::Bad(_)),
+            "{wrong_query:?}"
+        );
     }
 
     #[tokio::test]
@@ -277,12 +305,16 @@ mod tests {
         let other = http(&at, 200, None).await;
         assert_eq!(
             other,
-            Err("GET / gives status 503 instead of 200".to_owned())
+            Err(CheckFailure::Bad(
+                "GET / gives status 503 instead of 200".to_owned()
+            ))
         );
         let other = http(&at, 503, Some("ready")).await;
         assert_eq!(
             other,
-            Err("GET / gives an answer without 'ready'".to_owned())
+            Err(CheckFailure::Bad(
+                "GET / gives an answer without 'ready'".to_owned()
+            ))
         );
     }
 

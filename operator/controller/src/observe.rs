@@ -5,9 +5,9 @@ use std::{collections::BTreeSet, fmt::Debug, sync::Arc};
 use futures::{StreamExt as _, TryStreamExt as _, future::join, stream};
 use k8s_openapi::{
     NamespaceResourceScope,
-    api::core::v1::{ConfigMap, PersistentVolumeClaim, Secret},
+    api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Secret},
 };
-use kube::{Api, Client, Resource};
+use kube::{Api, Client, Resource, api::ListParams};
 use orlop_plan::{Entropy, Kind, Object, ObjectName, Observed, Owner, Reconciler};
 use serde::de::DeserializeOwned;
 
@@ -22,11 +22,14 @@ use crate::{
 
 /// Objects that one pass reads from the API server at the same time.
 const READS_MAX: usize = 8;
+/// Pods in one answer of the API server, which are a few megabytes.
+const PODS_PER_PAGE: u32 = 250;
 
 /// Reads the state for one pass.
 ///
 /// The informers have most of it, and the pollers have the state of data services. Only events,
-/// Secrets, PersistentVolumeClaims and the ConfigMaps of users are read from the API server.
+/// Secrets, PersistentVolumeClaims, the ConfigMaps of users and the pods of other owners are read from
+/// the API server.
 ///
 /// # Errors
 /// An object that cannot be read. Without a Secret the plan would create new credentials.
@@ -73,6 +76,9 @@ pub(crate) async fn observe<K: Primary>(
     for object in read_all(client, namespace, unwatched).await? {
         observed.add(object, &owner);
     }
+    if reconciler.needs_pods_with_claims(&observed) {
+        observed.pods_with_claims = pods_with_claims(client, namespace).await?;
+    }
     (
         (observed.probe_failures, observed.probe_kills),
         observed.refusals,
@@ -84,6 +90,26 @@ pub(crate) async fn observe<K: Primary>(
     let sources = reconciler.sources(&observed);
     observed.snapshots = pollers.snapshots(&reader, sources);
     Ok(observed)
+}
+
+/// Lists the pods of the namespace that have not ended, and keeps those with a claim.
+async fn pods_with_claims(client: &Client, namespace: &str) -> Result<Vec<Pod>, CallError> {
+    let api: Api<Pod> = Api::namespaced(client.clone(), namespace);
+    let parameters = ListParams::default().fields("status.phase!=Succeeded,status.phase!=Failed");
+    let mut parameters = parameters.limit(PODS_PER_PAGE);
+    let has_claim = |pod: &Pod| {
+        let mut volumes = pod.spec.iter().flat_map(|pod| &pod.volumes).flatten();
+        volumes.any(|volume| volume.persistent_volume_claim.is_some())
+    };
+    let mut pods = Vec::new();
+    loop {
+        let page = call(api.list(&parameters)).await?;
+        pods.extend(page.items.into_iter().filter(has_claim));
+        match page.metadata.continue_.filter(|token| !token.is_empty()) {
+            Some(token) => parameters = parameters.continue_token(&token),
+            None => return Ok(pods),
+        }
+    }
 }
 
 /// Reads objects by name from the API server. Missing objects are left out.

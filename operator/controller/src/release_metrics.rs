@@ -142,6 +142,7 @@ mod tests {
             reason: HoldReason::Aborted,
             message: "aborted".to_owned(),
             since: k8s_openapi::apimachinery::pkg::apis::meta::v1::Time(Timestamp::UNIX_EPOCH),
+            origin: None,
         });
         assert_eq!(end(&running, &held), Some(("held", 8.0)));
         assert_eq!(end(&held, &held), None);

@@ -133,6 +133,7 @@ fn states(revision: &str, target: &ReleaseTarget) -> Vec<State> {
         previous_revision,
         release,
         hold,
+        unverified_revision: _,
         shortage: _,
         command: _,
     } = &target.record;
@@ -235,6 +236,7 @@ fn known_revisions<'a>(target: &'a ReleaseTarget, kept: &'a [KeptRevision]) -> B
         previous_revision,
         release,
         hold,
+        unverified_revision: _,
         shortage: _,
         command: _,
     } = &target.record;

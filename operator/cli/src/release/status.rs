@@ -142,6 +142,7 @@ fn lines(target: &ReleaseTarget, style: Style, now: Timestamp) -> Vec<String> {
         previous_revision,
         release,
         hold,
+        unverified_revision: _,
         shortage,
         command,
     } = &target.record;
@@ -163,6 +164,12 @@ fn lines(target: &ReleaseTarget, style: Style, now: Timestamp) -> Vec<String> {
     if let (None, Some(shortage)) = (release, shortage) {
         let shortage = printable(&shortage.to_string());
         lines.add("quota", &style.paint(&shortage, Level::Bad));
+    }
+    if let Some(warning) = orlop_plan::check::unverified(&target.record) {
+        lines.add(
+            "warning",
+            &style.paint(&printable(&warning), Level::Waiting),
+        );
     }
     if let Some(hold) = hold {
         add_hold(&mut lines, hold, target, style, now);
@@ -189,6 +196,10 @@ fn add_hold(lines: &mut Lines, hold: &Hold, target: &ReleaseTarget, style: Style
     lines.add("hold", &style.paint(&revision, Level::Bad));
     lines.add("because", &printable(&hold.message));
     lines.add("since", &since(hold.since.0, now));
+    if let Some(failed) = hold.origin.as_ref().and_then(|it| it.failed.as_ref()) {
+        let failed = format!("revision {failed} has the changed values, but its release failed");
+        lines.add("values", &style.paint(&failed, Level::Bad));
+    }
     let promote = target.command_line("promote");
     lines.add("to end it", &format!("{promote}, or declare another"));
 }

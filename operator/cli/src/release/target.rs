@@ -135,12 +135,22 @@ impl ReleaseTarget {
                 let migrates = release.is_some_and(|release| release.migrate.is_some());
                 let phases = ReleasePhase::ALL.into_iter();
                 let phases = phases.filter(|it| migrates || *it != ReleasePhase::Migrating);
+                let mut phases: Vec<_> = phases.collect();
+                if status
+                    .effective
+                    .is_some_and(|it| it.exclusive_volume.is_some())
+                {
+                    // The old revision serves until the promotion, so the new one starts after it.
+                    phases.sort_by_key(|it| {
+                        !matches!(it, ReleasePhase::Migrating | ReleasePhase::Gated)
+                    });
+                }
                 (
                     &service.metadata,
                     status.observed_generation,
                     status.record,
                     status.summary,
-                    phases.collect(),
+                    phases,
                 )
             }
             AnyObject::WorkerPool(pool) => {

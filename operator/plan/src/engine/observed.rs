@@ -50,6 +50,9 @@ pub struct Observed {
     pub config_maps: Vec<ConfigMap>,
     /// Requested PersistentVolumeClaims that exist.
     pub claims: Vec<PersistentVolumeClaim>,
+    /// All pods of the namespace that have a PersistentVolumeClaim, also those of other owners. They
+    /// are read only if the plan [needs them](crate::Reconcile::needs_pods_with_claims).
+    pub pods_with_claims: Vec<Pod>,
     /// Last answers of the data services.
     pub snapshots: Snapshots,
     pub entropy: Entropy,

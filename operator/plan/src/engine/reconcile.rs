@@ -59,6 +59,18 @@ pub trait Reconcile:
         Vec::new()
     }
 
+    /// Whether the plan needs the pods of other owners. They are not watched, so the operator lists
+    /// all pods of the namespace. `observed` already has the objects of [`Self::configuration`].
+    fn needs_pods_with_claims(_valid: &Self::Valid, _observed: &Observed) -> bool {
+        false
+    }
+
+    /// A field whose value cannot work with the observed objects. It has the same effect as an error
+    /// of [`Self::validate`].
+    fn refusal(_valid: &Self::Valid, _observed: &Observed) -> Option<Invalid> {
+        None
+    }
+
     /// Data services whose state the plan needs, as far as their addresses are known.
     fn sources(_valid: &Self::Valid, _observed: &Observed) -> Sources {
         Sources::default()
@@ -126,6 +138,12 @@ impl<'a, K: Reconcile> Reconciler<'a, K> {
         names.collect()
     }
 
+    /// Whether to read [`Observed::pods_with_claims`].
+    pub fn needs_pods_with_claims(&self, observed: &Observed) -> bool {
+        let valid = self.valid.as_ref();
+        valid.is_ok_and(|valid| K::needs_pods_with_claims(valid, observed))
+    }
+
     /// Data services to poll. `observed` lacks only their snapshots.
     pub fn sources(&self, observed: &Observed) -> Sources {
         let sources = |valid| K::sources(valid, observed);
@@ -138,7 +156,10 @@ impl<'a, K: Reconcile> Reconciler<'a, K> {
             return Plan::nothing(recorded.cloned().unwrap_or_default());
         }
         let report = match &self.valid {
-            Ok(valid) => K::plan(valid, recorded, observed, now),
+            Ok(valid) => match K::refusal(valid, observed) {
+                None => K::plan(valid, recorded, observed, now),
+                Some(invalid) => report::invalid(self.object, &invalid),
+            },
             Err(invalid) => report::invalid(self.object, invalid),
         };
         report::plan(self.object, report, now)

@@ -23,6 +23,8 @@ pub const OWNER_NAME: &str = "orlop.dev/owner-name";
 pub const PODS_OWNER: &str = "orlop.dev/pods-owner";
 /// Label: revision of a service or a worker pool, or of the spec of a job.
 pub const REVISION: &str = "orlop.dev/revision";
+/// Prefix of a label on pods that can write to a claim. A hash of the claim's name follows.
+pub const WRITER_OF: &str = "orlop.dev/writer-of-";
 /// Label: purpose of a Job and its pods. `migrate`, or `check-` and the name of the check.
 pub const JOB: &str = "orlop.dev/job";
 /// Annotation of a migration's Job: start time of the release that needs it. A later release of the

@@ -7,6 +7,8 @@
 //! A revision whose ControllerRevision names no copies reads the objects themselves. It is replaced
 //! when the values are not those that its ControllerRevision notes.
 
+mod taken_back;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::{
@@ -101,19 +103,22 @@ impl Sources {
     }
 
     /// Objects to read for the plan: the sources, and the copies of Secrets. Copies of ConfigMaps
-    /// are watched.
-    pub(crate) fn to_read(&self, observed: &Observed) -> Vec<ObjectName> {
-        let stored = observed
-            .controller_revisions()
-            .filter_map(StoredCopies::read);
-        let copies = stored.flat_map(|stored| stored.copies.objects().collect::<Vec<_>>());
-        let secrets = copies.filter(|copy| copy.kind == Kind::Secret);
-        self.0.keys().cloned().chain(secrets).collect()
+    /// are watched. During a hold an earlier revision serves, which may have other sources.
+    pub(crate) fn to_read(&self, record: &ReleaseRecord, observed: &Observed) -> Vec<ObjectName> {
+        let mut names: Vec<_> = self.0.keys().cloned().collect();
+        let stored = observed.controller_revisions();
+        for stored in stored.filter_map(StoredCopies::read) {
+            for (source, copy) in stored.copies.with_sources() {
+                names.extend(record.hold.is_some().then_some(source));
+                names.extend((copy.kind == Kind::Secret).then_some(copy));
+            }
+        }
+        names
     }
 }
 
 /// Values of a ConfigMap or a Secret.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
 struct Values {
     text: BTreeMap<String, String>,
     bytes: BTreeMap<String, ByteString>,
@@ -203,11 +208,34 @@ impl Copies {
         copy.map_or(source, String::as_str).to_owned()
     }
 
-    fn objects(&self) -> impl Iterator<Item = ObjectName> {
+    /// Adds the copy of a source with these values, and returns its name.
+    fn add(&mut self, owner: &str, source: &ObjectName, values: &Values) -> ObjectName {
+        let content = fingerprint(&json!([source.to_string(), values]));
+        let copy = ObjectName::new(source.kind, &format!("{owner}-{content}"));
+        self.0.insert(source.to_string(), copy.name.clone());
+        copy
+    }
+
+    fn fingerprint(&self) -> String {
+        fingerprint(&json!(self))
+    }
+
+    /// The revision of a spec whose pods read these copies.
+    fn revision(&self, spec: &str) -> Revision {
+        Revision::of_value(&json!([spec, self.fingerprint()]))
+    }
+
+    /// Each source with its copy.
+    fn with_sources(&self) -> impl Iterator<Item = (ObjectName, ObjectName)> {
         self.0.iter().filter_map(|(source, copy)| {
-            let (kind, _) = source.split_once('/')?;
-            Some(ObjectName::new(Kind::parse(kind)?, copy))
+            let (kind, name) = source.split_once('/')?;
+            let kind = Kind::parse(kind)?;
+            Some((ObjectName::new(kind, name), ObjectName::new(kind, copy)))
         })
+    }
+
+    fn objects(&self) -> impl Iterator<Item = ObjectName> {
+        self.with_sources().map(|(_, copy)| copy)
     }
 }
 
@@ -241,6 +269,10 @@ pub(crate) struct Configuration {
     pub(crate) note: Option<String>,
     /// ConfigMaps, Secrets and keys that do not exist.
     pub(crate) missing: Vec<String>,
+    /// Revision that must serve instead, if the declared one contains what a user took back.
+    pub(crate) instead: Option<Revision>,
+    /// Template of that revision, if it has changed values.
+    renewed: Option<Template>,
 }
 
 /// Fingerprint of a revision that was created while a value was missing.
@@ -259,41 +291,66 @@ pub(crate) fn declare(
     record: &ReleaseRecord,
     observed: &Observed,
 ) -> (Revision, Configuration) {
+    let read = read(spec.clone(), sources, owner, observed);
+    let is_complete = read.is_ok();
+    let (revision, mut configuration) =
+        read.unwrap_or_else(|missing| incomplete(spec.clone(), owner, record, observed, missing));
+    let hold = record.hold.as_ref();
+    let renewal =
+        hold.and_then(|hold| taken_back::renew(hold, &spec, is_complete, owner, observed));
+    if let Some(renewal) = renewal {
+        configuration.values.extend(renewal.values);
+        (configuration.instead, configuration.renewed) = (Some(renewal.instead), renewal.template);
+    }
+    (revision, configuration)
+}
+
+/// # Errors
+/// The ConfigMaps, Secrets and keys that do not exist.
+fn read(
+    spec: Revision,
+    sources: &Sources,
+    owner: &str,
+    observed: &Observed,
+) -> Result<(Revision, Configuration), Vec<String>> {
     if sources.0.is_empty() {
-        return (spec, Configuration::default());
+        return Ok((spec, Configuration::default()));
     }
     let (mut copies, mut values) = (Copies::default(), BTreeMap::new());
     let mut missing = Vec::new();
     for (source, keys) in &sources.0 {
         match Values::read(source, keys, observed) {
-            Ok(read) => {
-                let content = fingerprint(&json!([source.to_string(), read]));
-                let copy = ObjectName::new(source.kind, &format!("{owner}-{content}"));
-                copies.0.insert(source.to_string(), copy.name.clone());
-                values.insert(copy, read);
-            }
+            Ok(read) => drop(values.insert(copies.add(owner, source, &read), read)),
             Err(cause) => missing.push(cause),
         }
     }
     if !missing.is_empty() {
-        return incomplete(spec, owner, record, observed, missing);
+        return Err(missing);
     }
-    let all = fingerprint(&json!(copies));
+    let all = copies.fingerprint();
     if reads(&format!("{owner}-{spec}"), &all, observed) {
         let configuration = Configuration {
             note: Some(all),
             ..Configuration::default()
         };
-        return (spec, configuration);
+        return Ok((spec, configuration));
     }
-    let revision = Revision::of_value(&json!([spec.as_str(), all]));
+    let revision = copies.revision(spec.as_str());
     let configuration = Configuration {
         copies,
         values,
         spec: spec.to_string(),
         ..Configuration::default()
     };
-    (revision, configuration)
+    Ok((revision, configuration))
+}
+
+/// Whether the stored revision was made from this spec, with any values.
+pub(crate) fn is_of_spec(stored: &ControllerRevision, owner: &str, spec: &Revision) -> bool {
+    match StoredCopies::read(stored) {
+        Some(copies) => copies.spec == spec.as_str(),
+        None => revision_of(owner, &stored.metadata).as_ref() == Some(spec),
+    }
 }
 
 /// Whether a revision without copies exists and its pods read these values. One without a note was
@@ -348,13 +405,25 @@ fn incomplete(
 
 /// The revision that was declared in the last pass.
 fn last_declared(record: &ReleaseRecord) -> Option<Revision> {
-    let hold = record.hold.as_ref().map(|hold| &hold.revision);
+    // A revision that changed values have declared during a hold was never stored.
+    let hold = record.hold.as_ref();
+    let hold = hold.map(|hold| {
+        hold.origin
+            .as_ref()
+            .map_or(&hold.revision, |it| &it.revision)
+    });
     let release = record.release.as_ref().map(|release| &release.to);
     let active = record.active_revision.as_ref();
     Revision::parse(hold.or(release).or(active)?)
 }
 
 impl Configuration {
+    /// Template of a revision that serves during a hold and has got changed values.
+    pub(crate) fn renewed(&self, revision: &Revision) -> Option<Template> {
+        let is_renewed = self.instead.as_ref() == Some(revision);
+        is_renewed.then(|| self.renewed.clone())?
+    }
+
     /// The copies for the ControllerRevision. `None` if the pods read the objects themselves.
     pub(crate) fn stored(&self) -> Option<StoredCopies> {
         (self.copies != Copies::default()).then(|| StoredCopies {

@@ -1,15 +1,14 @@
 //! Volumes of a pod, and the PersistentVolumeClaims that Orlop creates.
-//!
-//! A claim that only one node can mount prevents two revisions from running at the same time, so a
-//! release stops the old revision first.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod exclusive;
+
+use std::collections::BTreeMap;
 
 use k8s_openapi::{
     api::core::v1::{
         ConfigMapVolumeSource, EmptyDirVolumeSource, KeyToPath, PersistentVolumeClaim,
         PersistentVolumeClaimSpec, PersistentVolumeClaimVolumeSource, PodSecurityContext,
-        PodTemplateSpec, SecretVolumeSource, Volume, VolumeMount, VolumeResourceRequirements,
+        SecretVolumeSource, Volume, VolumeMount, VolumeResourceRequirements,
     },
     apimachinery::pkg::{api::resource::Quantity, apis::meta::v1::ObjectMeta},
 };
@@ -20,12 +19,9 @@ use orlop_crds::{
 
 use serde_json::{Map, Value};
 
+pub(crate) use self::exclusive::{Conflict, ExclusiveClaims, Mounter};
 use super::configuration::Copies;
-use crate::{
-    Kind, ObjectName, Observed,
-    kube::{diagnosis::has_ended, labels, pods},
-    release::revision::Revision,
-};
+use crate::{Kind, ObjectName, kube::pods};
 
 /// Group of the files on persistent volumes. It does not depend on the image, because another image
 /// may use the same volume later.
@@ -195,75 +191,4 @@ pub(crate) fn claim_names(
 ) -> impl Iterator<Item = ObjectName> {
     let names = declared.iter().filter_map(|it| claim_name(it, owner));
     names.map(|name| ObjectName::new(Kind::PersistentVolumeClaim, &name))
-}
-
-/// Declared claims that only one node at a time can mount, by the name of their volume.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct ExclusiveClaims(BTreeMap<String, String>);
-
-impl ExclusiveClaims {
-    pub(crate) fn of(declared: &[spec::Volume], owner: &str, observed: &Observed) -> Self {
-        let exclusive = declared.iter().filter_map(|volume| {
-            let claim = claim_name(volume, owner)?;
-            let is_exclusive = match &volume.claim {
-                Some(own) => own.is_exclusive(),
-                None => is_exclusive(&claim, observed),
-            };
-            is_exclusive.then(|| (volume.name.clone(), claim))
-        });
-        Self(exclusive.collect())
-    }
-
-    /// Name of one of the volumes.
-    pub(crate) fn volume(&self) -> Option<&str> {
-        self.0.keys().next().map(String::as_str)
-    }
-
-    pub(crate) fn are_in(&self, template: &PodTemplateSpec) -> bool {
-        let volumes = template.spec.iter().flat_map(|pod| &pod.volumes).flatten();
-        let mut claims = volumes.filter_map(|it| it.persistent_volume_claim.as_ref());
-        claims.any(|claim| self.0.values().any(|name| *name == claim.claim_name))
-    }
-
-    /// Whether another revision than the `declared` one has them.
-    pub(crate) fn are_in_others(&self, declared: &str, observed: &Observed) -> bool {
-        let mut deployments = observed.deployments();
-        deployments.any(|deployment| {
-            let is_declared = deployment.metadata.name.as_deref() == Some(declared);
-            let spec = deployment.spec.as_ref();
-            !is_declared && spec.is_some_and(|spec| self.are_in(&spec.template))
-        })
-    }
-}
-
-/// Whether an existing claim can be written by one node only.
-fn is_exclusive(claim: &str, observed: &Observed) -> bool {
-    let mut claims = observed.claims.iter();
-    let claim = claims.find(|it| it.metadata.name.as_deref() == Some(claim));
-    let modes = claim.and_then(|claim| claim.spec.as_ref()?.access_modes.as_ref());
-    modes.is_some_and(|modes| {
-        let mut modes = modes.iter();
-        modes.all(|mode| !matches!(mode.as_str(), "ReadWriteMany" | "ReadOnlyMany"))
-    })
-}
-
-/// Keeps each revision at zero replicas until the pods of all others have ended.
-pub(crate) fn start_after_others(
-    run: &mut BTreeMap<Revision, i32>,
-    owner: &str,
-    observed: &Observed,
-) {
-    let pods = observed.pods.iter().filter(|pod| !has_ended(pod));
-    let revisions: BTreeSet<&str> = pods
-        .filter_map(|pod| pod.metadata.labels.as_ref()?.get(labels::REVISION))
-        .map(String::as_str)
-        .collect();
-    for (revision, replicas) in run {
-        let deployment = observed.deployment(&format!("{owner}-{revision}"));
-        let current = deployment.and_then(|it| it.spec.as_ref()?.replicas);
-        let has_others = revisions.iter().any(|other| *other != revision.as_str());
-        if has_others && current.unwrap_or(0) == 0 {
-            *replicas = 0;
-        }
-    }
 }

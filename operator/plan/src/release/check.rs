@@ -6,6 +6,8 @@ use std::{collections::BTreeMap, net::IpAddr, time::Duration};
 use jiff::{SignedDuration, Timestamp};
 use orlop_crds::release::{Check, HttpCheck, PrometheusCheck};
 
+pub use super::messages::unverified;
+
 /// All checks that an object needs now.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ChecksSource {
@@ -69,20 +71,54 @@ pub struct CheckCount {
     pub last_attempt: Timestamp,
     pub passed: u32,
     pub failed: u32,
+    /// Attempts that could not ask. They say nothing about the revision.
+    pub unreachable: u32,
+    /// Result of the last attempt, unless it has passed.
+    pub last: Option<CheckFailure>,
+    /// Cause of the last attempt that got a bad answer.
     pub last_failure: Option<String>,
+}
+
+/// Why one attempt has not passed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum CheckFailure {
+    /// There was no connection, or Prometheus is not available. A NetworkPolicy looks the same as a
+    /// closed port: some network plugins drop packets, and others refuse connections.
+    Unreachable(String),
+    /// The answer is bad, or the revision accepted the connection and gave none.
+    Bad(String),
+}
+
+impl CheckCount {
+    /// Why the last attempt could not ask. `None` if it could.
+    pub(crate) fn why_unreachable(&self) -> Option<&str> {
+        match &self.last {
+            Some(CheckFailure::Unreachable(cause)) => Some(cause),
+            _ => None,
+        }
+    }
 }
 
 impl CheckResults {
     /// Results of checks that were all made at the same time.
     #[must_use]
-    pub fn of_round(time: Timestamp, results: Vec<(&CheckRequest, Result<(), String>)>) -> Self {
+    pub fn of_round(
+        time: Timestamp,
+        results: Vec<(&CheckRequest, Result<(), CheckFailure>)>,
+    ) -> Self {
         let counts = results.into_iter().map(|(request, result)| {
+            let last_failure = match &result {
+                Err(CheckFailure::Bad(cause)) => Some(cause.clone()),
+                _ => None,
+            };
             let count = CheckCount {
                 since: request.since,
                 last_attempt: time,
                 passed: u32::from(result.is_ok()),
-                failed: u32::from(result.is_err()),
-                last_failure: result.err(),
+                failed: u32::from(last_failure.is_some()),
+                unreachable: u32::from(matches!(result, Err(CheckFailure::Unreachable(_)))),
+                last: result.err(),
+                last_failure,
             };
             (request.name.clone(), count)
         });
@@ -101,6 +137,8 @@ impl CheckResults {
                     old.last_attempt = new.last_attempt;
                     old.passed = old.passed.saturating_add(new.passed);
                     old.failed = old.failed.saturating_add(new.failed);
+                    old.unreachable = old.unreachable.saturating_add(new.unreachable);
+                    old.last = new.last;
                     old.last_failure = new.last_failure.or_else(|| old.last_failure.take());
                 }
                 _ => {
@@ -211,12 +249,28 @@ mod tests {
     fn results_of_the_same_check_are_added_up() {
         let request = request(1);
         let passed = CheckResults::of_round(now(), vec![(&request, Ok(()))]);
-        let failed = CheckResults::of_round(now(), vec![(&request, Err("500".to_owned()))]);
+        let bad = CheckFailure::Bad("500".to_owned());
+        let failed = CheckResults::of_round(now(), vec![(&request, Err(bad))]);
         let both = failed.following(Some(&passed));
         let both = CheckResults::of_round(now(), vec![]).following(Some(&both));
         let count = both.of("home", request.since).unwrap();
         assert_eq!((count.passed, count.failed), (1, 1));
         assert_eq!(count.last_failure.as_deref(), Some("500"));
+    }
+
+    #[test]
+    fn an_attempt_without_a_connection_is_no_failure() {
+        let request = request(1);
+        let refused = CheckFailure::Unreachable("refused".to_owned());
+        let first = CheckResults::of_round(now(), vec![(&request, Err(refused))]);
+        let count = first.of("home", request.since).unwrap();
+        assert_eq!(
+            (count.failed, count.why_unreachable()),
+            (0, Some("refused"))
+        );
+        let both = CheckResults::of_round(now(), vec![(&request, Ok(()))]).following(Some(&first));
+        let count = both.of("home", request.since).unwrap();
+        assert_eq!((count.unreachable, count.why_unreachable()), (1, None));
     }
 
     #[test]

@@ -147,6 +147,7 @@ fn abort(
         reason: HoldReason::Aborted,
         message: "its release was aborted".to_owned(),
         since: now,
+        origin: None,
     });
     Answer::Done(message)
 }
@@ -179,6 +180,7 @@ fn undo(
         reason: HoldReason::Undone,
         message: format!("a user returned to revision {revision}"),
         since: now,
+        origin: None,
     });
     Answer::Done(format!(
         "returning to revision {revision}; revision {} is held back",

@@ -30,13 +30,16 @@
 //! - There is no preview and no `Keeping`.
 //!
 //! If two revisions cannot run at the same time, `Gated` comes before `Starting`, which scales the
-//! old revision to zero. There is no preview then, and no check before the switch.
+//! old revision to zero. No revision serves from then until the checks before the switch have passed.
 //!
 //! A phase starts no pod before the namespace's quotas have room for it: see `quota_headroom`.
 //!
 //! A failure creates a *hold*. The hold names the revision that serves instead of the declared one.
-//! It ends when another revision is declared, or when a user promotes the declared one. The
-//! Service's selector follows only the recorded phase: a selector that was edited by hand is
+//! It ends when another revision is declared, or when a user promotes the declared one. The release
+//! to that revision is a *rollback*. A rollback has no deadline and never ends the hold, so requests
+//! cannot go back and forth between two revisions that both fail.
+//!
+//! The Service's selector follows only the recorded phase: a selector that was edited by hand is
 //! corrected and does not promote a revision.
 
 mod after_switch;
@@ -73,6 +76,8 @@ pub(super) struct StateMachine<'a> {
     target: Revision,
     hold: Option<RevisionHold>,
     previous: Option<Revision>,
+    /// Revision of the last switch, if the operator could not connect to it.
+    unverified: Option<Revision>,
     /// Promotion for a release that begins in this step.
     promoted: Option<Promotion>,
     /// Missing quota: the recorded shortage, until this step computes the current one.
@@ -97,6 +102,7 @@ impl<'a> StateMachine<'a> {
             target: instead.unwrap_or_else(|| desired.revision.clone()),
             hold,
             previous: state.previous.clone(),
+            unverified: state.unverified.clone(),
             promoted,
             shortage: state.shortage.clone(),
         }
@@ -165,7 +171,11 @@ impl<'a> StateMachine<'a> {
         }
     }
 
-    fn continue_release(self, release: CurrentRelease) -> Decision {
+    fn continue_release(self, mut release: CurrentRelease) -> Decision {
+        // A user may return to the revision of a release that had begun before.
+        if self.hold.is_some() && self.target == release.to {
+            release.promoted = Some(Promotion::Full);
+        }
         match release.phase {
             ReleasePhase::Migrating if release.is_first() => self.first_migration(release),
             ReleasePhase::Migrating
@@ -207,23 +217,34 @@ impl<'a> StateMachine<'a> {
         })
     }
 
-    /// Holds the declared revision back. The old revision continues to serve.
+    /// Whether a failure of the target revision returns to the old one. A rollback cannot fail,
+    /// unless its revision is no longer stored. The release of changed values during a hold can.
+    fn can_fail(&self) -> bool {
+        self.hold.as_ref().is_none_or(RevisionHold::is_renewal)
+            || !self.observation.revisions.contains_key(&self.target)
+    }
+
+    /// Holds the target revision back, if it [can fail](Self::can_fail). The old revision continues
+    /// to serve.
     fn hold_back(
         mut self,
         release: CurrentRelease,
         reason: HoldReason,
         message: String,
     ) -> Decision {
-        self.target = release.from.clone();
-        // A failed rollback returns to the declared revision, which then needs no hold.
-        let is_declared = release.from == self.desired.revision;
-        self.hold = (!is_declared).then(|| RevisionHold {
-            revision: self.desired.revision.clone(),
-            instead: release.from.clone(),
-            reason,
-            message,
-            since: self.now,
-        });
+        let hold = match self.hold.take() {
+            Some(hold) => hold.returning_to(&release.from),
+            None => RevisionHold {
+                revision: self.desired.revision.clone(),
+                instead: release.from.clone(),
+                reason,
+                message,
+                since: self.now,
+                origin: None,
+            },
+        };
+        self.target = hold.instead.clone();
+        self.hold = Some(hold).filter(|hold| hold.instead != hold.revision);
         if release.phase.is_before_switch() {
             self.without_release(release.from)
         } else {

@@ -9,10 +9,17 @@ use orlop_crds::{
 use super::{Gate, ReleasePolicy, Traffic, observation, state::round_up_to_second};
 use crate::{Observed, kube::diagnosis::Cause};
 
+/// What a namespace with NetworkPolicies needs, as a clause.
+pub(crate) const NETWORK_POLICY: &str = "a NetworkPolicy must admit connections from the pods \
+    `app.kubernetes.io/name=orlop-operator` in the namespace of the operator";
+
 /// The record with `waitsFor` and `next`.
 pub(crate) fn with_messages(record: ReleaseRecord, policy: &ReleasePolicy) -> ReleaseRecord {
     let release = record.release.map(|release| {
-        let (waits_for, next) = waits_for_and_next(&release, record.shortage.as_ref(), policy);
+        // A rollback has no deadline.
+        let deadline = record.hold.is_none().then(|| deadline(&release, policy));
+        let (deadline, shortage) = (deadline.unwrap_or_default(), record.shortage.as_ref());
+        let (waits_for, next) = waits_for_and_next(&release, shortage, policy, &deadline);
         ReleaseStatus {
             waits_for: Some(waits_for),
             next: Some(next),
@@ -20,6 +27,16 @@ pub(crate) fn with_messages(record: ReleaseRecord, policy: &ReleasePolicy) -> Re
         }
     });
     ReleaseRecord { release, ..record }
+}
+
+/// Warning if the active revision got its requests without a connection from the operator.
+#[must_use]
+pub fn unverified(record: &ReleaseRecord) -> Option<String> {
+    let revision = record.unverified_revision.as_ref();
+    let revision = revision.filter(|it| record.active_revision.as_ref() == Some(it))?;
+    Some(format!(
+        "the operator could not connect to revision {revision}, so only its endpoints were verified; {NETWORK_POLICY}"
+    ))
 }
 
 /// Why a quota keeps the release from starting pods, if one does. If other pods are stopping, the
@@ -86,14 +103,15 @@ fn waits_for_and_next(
     release: &ReleaseStatus,
     shortage: Option<&Shortage>,
     policy: &ReleasePolicy,
+    deadline: &str,
 ) -> (String, String) {
     let to = &release.to;
     let (waits_for, next) = match shortage {
         Some(shortage) => (
             format!("free quota for revision {to}: {shortage}"),
-            format!("revision {to} starts{}", deadline(release, policy)),
+            format!("revision {to} starts{deadline}"),
         ),
-        None => (waits_for(release, policy), next(release, policy)),
+        None => (waits_for(release, policy), next(release, policy, deadline)),
     };
     match &release.paused_since {
         Some(since) => (
@@ -138,24 +156,24 @@ fn waits_for(release: &ReleaseStatus, policy: &ReleasePolicy) -> String {
     }
 }
 
-fn next(release: &ReleaseStatus, policy: &ReleasePolicy) -> String {
+fn next(release: &ReleaseStatus, policy: &ReleasePolicy, deadline: &str) -> String {
     let (from, to) = (&release.from, &release.to);
     let jobs = matches!(policy.traffic, Traffic::Jobs(_));
     match release.phase {
         ReleasePhase::Migrating => format!("revision {to} starts"),
         ReleasePhase::Starting | ReleasePhase::Checking => {
-            format!("the next phase{}", deadline(release, policy))
+            format!("the next phase{deadline}")
+        }
+        ReleasePhase::Gated if policy.stops_old_first => {
+            format!("revision {from} stops, and then revision {to} starts")
         }
         ReleasePhase::Gated => format!("the switch to revision {to}"),
         ReleasePhase::Scaling => {
-            format!("the switch to revision {to}{}", deadline(release, policy))
+            format!("the switch to revision {to}{deadline}")
         }
         ReleasePhase::Switching if jobs => format!("revision {from} finishes its jobs"),
         ReleasePhase::Switching => format!("a test that revision {to} answers"),
-        ReleasePhase::Verifying => format!(
-            "revision {from} finishes its open requests{}",
-            deadline(release, policy)
-        ),
+        ReleasePhase::Verifying => format!("revision {from} finishes its open requests{deadline}"),
         ReleasePhase::Draining if jobs => format!(
             "the end of the release, at the latest at {}",
             add(release.since.0, policy.drain)

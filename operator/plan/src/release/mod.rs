@@ -25,7 +25,7 @@ use orlop_crds::{
 
 pub(crate) use machine::{Migration, MigrationRequest, Migrations, PodReplacement};
 pub(crate) use observation::{pod_replacement_mark, pods_of, revision_of, revision_states};
-pub(crate) use state::{active, previous, under_way, without_messages};
+pub(crate) use state::{active, taken_back, under_way, without_messages};
 
 use self::revision::Revision;
 use self::{machine::StateMachine, state::ReleaseState};
@@ -39,6 +39,8 @@ pub(crate) struct DesiredRelease {
     pub(crate) policy: ReleasePolicy,
     /// Value of the annotation `release.orlop.dev/command`.
     pub(crate) command: Option<String>,
+    /// Revision that must serve instead, if the declared one still contains what a user took back.
+    pub(crate) instead: Option<Revision>,
 }
 
 /// Steps and times of a release, with defaults applied.
@@ -46,7 +48,8 @@ pub(crate) struct DesiredRelease {
 pub(crate) struct ReleasePolicy {
     pub(crate) traffic: Traffic,
     pub(crate) gate: Gate,
-    /// Replicas of the new revision until its checks have passed and it is promoted. `None`: all.
+    /// Replicas of the new revision until its checks have passed and it is promoted. `None` if no
+    /// preview is declared.
     pub(crate) preview_replicas: Option<i32>,
     pub(crate) checks_before: bool,
     pub(crate) checks_after: bool,
@@ -93,7 +96,7 @@ impl ReleasePolicy {
             preview_replicas: strategy
                 .preview
                 .as_ref()
-                .and_then(|preview| preview.replicas),
+                .map(|preview| preview.replicas.unwrap_or(i32::MAX)),
             checks_before,
             checks_after,
             ready_at_least: strategy.ready_at_least(),
@@ -161,12 +164,13 @@ pub(crate) struct Observation {
     /// Revisions that run, or can be started because their template is stored.
     pub(crate) revisions: BTreeMap<Revision, RevisionState>,
     pub(crate) migrations: Migrations,
-    /// Whether the Service leads only to ready pods of the selected revision, and they answer.
-    pub(crate) verified: bool,
+    pub(crate) verification: Verification,
     pub(crate) checks_before: CheckOutcome,
     pub(crate) checks_after: CheckOutcome,
     /// Free quota of the namespace for pods of the declared revision.
     pub(crate) quota_headroom: QuotaHeadroom,
+    /// Which other workload keeps the pods from mounting a volume, as a clause.
+    pub(crate) volume_in_use: Option<String>,
 }
 
 /// Observed Deployment and pods of one revision. The default value is that of a revision without a
@@ -188,6 +192,20 @@ pub(crate) struct RevisionState {
     pub(crate) replacement_mark: Option<Timestamp>,
 }
 
+/// Whether the Service leads only to ready pods of the selected revision, and they answer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Verification {
+    /// The endpoints are not those of the revision, or the revision does not answer although the
+    /// operator reaches other pods.
+    #[default]
+    Failing,
+    /// The endpoints are right, and the first connection has no result yet.
+    Pending,
+    /// The endpoints are right, but the network does not let the operator ask.
+    Unreachable,
+    Answered,
+}
+
 /// Result of all checks of one phase.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) enum CheckOutcome {
@@ -196,6 +214,8 @@ pub(crate) enum CheckOutcome {
     Passed,
     /// The cause, as a clause: `check 'home' failed 3 times: ...`.
     Failed(String),
+    /// The operator cannot connect to make a check. The cause is a clause.
+    Unreachable(String),
 }
 
 /// Desired state after one step of a release.
@@ -226,9 +246,12 @@ pub(crate) fn step(
     now: Timestamp,
 ) -> Decision {
     let mut state = ReleaseState::read(recorded);
-    state
-        .hold
-        .take_if(|hold| hold.revision != desired.revision || is_lost(&hold.instead, observation));
+    if let (Some(hold), Some(instead)) = (&mut state.hold, &desired.instead) {
+        hold.renew(&desired.revision, instead);
+    }
+    state.hold.take_if(|hold| {
+        hold.revision != desired.revision || is_lost(&hold.first_instead(), observation)
+    });
     let promoted: Option<Promotion> = command::execute(&mut state, desired, observation, now);
     StateMachine::new(desired, observation, now, promoted, &state).decide(state)
 }

@@ -5,11 +5,14 @@
 //! ControllerRevision also holds the revision's migration and whether it has succeeded, and the
 //! values that the pods read from ConfigMaps and Secrets.
 
+use std::collections::BTreeMap;
+
 use k8s_openapi::{
     api::{apps::v1::ControllerRevision, batch::v1::JobSpec, core::v1::PodTemplateSpec},
     apimachinery::pkg::{apis::meta::v1::ObjectMeta, runtime::RawExtension},
 };
-use serde_json::json;
+use orlop_crds::release::ReleaseRecord;
+use serde_json::{Value, json};
 
 use crate::{
     Kind, Object, ObjectName, Observed,
@@ -75,6 +78,26 @@ impl Template {
     /// The template with numeric users for the containers that need them.
     pub(crate) fn with_users(self, users: Users) -> Self {
         Self { users, ..self }
+    }
+
+    /// The template of a new revision `name` that differs only in the values that its pods read.
+    /// `renamed` has the new names of the revision and of the copies. The migration is not repeated,
+    /// because the database may already have the schema of a later revision.
+    pub(crate) fn with_other_values(
+        &self,
+        name: &str,
+        copies: StoredCopies,
+        renamed: &BTreeMap<String, String>,
+        observed: &Observed,
+    ) -> Option<Self> {
+        let mut pod = json!(self.pod);
+        rename(&mut pod, renamed);
+        let template = Self::new(name, serde_json::from_value(pod).ok()?, observed);
+        Some(
+            template
+                .with_copies(Some(copies))
+                .with_users(self.users.clone()),
+        )
     }
 
     /// Template of the Deployment's pods.
@@ -152,6 +175,20 @@ impl Template {
     }
 }
 
+/// Replaces whole strings. The names contain hashes, so no text of a user is equal to one by chance.
+fn rename(value: &mut Value, renamed: &BTreeMap<String, String>) {
+    match value {
+        Value::String(text) => {
+            if let Some(new) = renamed.get(text) {
+                text.clone_from(new);
+            }
+        }
+        Value::Array(items) => items.iter_mut().for_each(|it| rename(it, renamed)),
+        Value::Object(fields) => fields.values_mut().for_each(|it| rename(it, renamed)),
+        _ => (),
+    }
+}
+
 /// Key of the migration in the ControllerRevision's data.
 const MIGRATION: &str = "migration";
 
@@ -171,19 +208,25 @@ fn is_migrated(stored: &ControllerRevision) -> bool {
     annotations.is_some_and(|annotations| annotations.contains_key(labels::MIGRATED))
 }
 
-/// ControllerRevisions for rollbacks: the newest `limit` ones, and that of the previous revision.
+/// ControllerRevisions for rollbacks: the newest `limit` ones, that of the previous revision, and
+/// those whose difference a user has taken back.
 pub(crate) fn history(
-    observed: &Observed,
+    owner: &str,
+    record: &ReleaseRecord,
     limit: i32,
-    previous: Option<String>,
-) -> impl Iterator<Item = ObjectName> {
+    observed: &Observed,
+) -> Vec<ObjectName> {
     let mut stored: Vec<_> = observed.controller_revisions().collect();
     stored.sort_by_key(|object| std::cmp::Reverse(object.revision));
     let newest = stored
         .into_iter()
         .take(usize::try_from(limit).unwrap_or(0))
         .filter_map(|object| object.metadata.name.clone());
+    let origin = record.hold.iter().filter_map(|hold| hold.origin.as_ref());
+    let compared = origin.flat_map(|origin| [&origin.revision, &origin.instead]);
+    let named = compared.chain(&record.previous_revision);
     newest
-        .chain(previous)
+        .chain(named.map(|revision| format!("{owner}-{revision}")))
         .map(|name| ObjectName::new(Kind::ControllerRevision, &name))
+        .collect()
 }

@@ -3,8 +3,8 @@
 use jiff::{RoundMode, Timestamp, TimestampRound, Unit};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{MicroTime, Time};
 use orlop_crds::release::{
-    CommandOutcome, CommandStatus, Hold, HoldReason, Promotion, ReleasePhase, ReleaseRecord,
-    ReleaseStatus, Shortage,
+    CommandOutcome, CommandStatus, Hold, HoldOrigin, HoldReason, Promotion, ReleasePhase,
+    ReleaseRecord, ReleaseStatus, Shortage,
 };
 
 use crate::release::revision::Revision;
@@ -16,6 +16,7 @@ pub(super) struct ReleaseState {
     pub(super) previous: Option<Revision>,
     pub(super) release: Option<CurrentRelease>,
     pub(super) hold: Option<RevisionHold>,
+    pub(super) unverified: Option<Revision>,
     pub(super) shortage: Option<Shortage>,
     pub(super) command: Option<CommandStatus>,
 }
@@ -44,6 +45,7 @@ pub(super) struct RevisionHold {
     pub(super) reason: HoldReason,
     pub(super) message: String,
     pub(super) since: Timestamp,
+    pub(super) origin: Option<HoldOrigin>,
 }
 
 impl ReleaseState {
@@ -53,6 +55,7 @@ impl ReleaseState {
             previous_revision,
             release,
             hold,
+            unverified_revision,
             shortage,
             command,
         } = record;
@@ -61,6 +64,7 @@ impl ReleaseState {
             previous: previous_revision.as_deref().and_then(Revision::parse),
             release: release.as_ref().and_then(CurrentRelease::read),
             hold: hold.as_ref().and_then(RevisionHold::read),
+            unverified: unverified_revision.as_deref().and_then(Revision::parse),
             shortage: shortage.clone(),
             command: command.clone(),
         }
@@ -72,6 +76,7 @@ impl ReleaseState {
             previous,
             release,
             hold,
+            unverified,
             shortage,
             command,
         } = self;
@@ -80,6 +85,7 @@ impl ReleaseState {
             previous_revision: previous.as_ref().map(Revision::to_string),
             release: release.map(CurrentRelease::into_status),
             hold: hold.map(RevisionHold::into_status),
+            unverified_revision: unverified.as_ref().map(Revision::to_string),
             shortage,
             command,
         }
@@ -181,6 +187,47 @@ impl CurrentRelease {
 }
 
 impl RevisionHold {
+    /// Continues the hold with the revisions that changed values have produced.
+    pub(super) fn renew(&mut self, declared: &Revision, instead: &Revision) {
+        if (&self.revision, &self.instead) == (declared, instead) {
+            return;
+        }
+        let origin = self.origin.get_or_insert_with(|| HoldOrigin {
+            revision: self.revision.to_string(),
+            instead: self.instead.to_string(),
+            failed: None,
+        });
+        origin.failed.take_if(|_| self.instead != *instead);
+        (self.revision, self.instead) = (declared.clone(), instead.clone());
+    }
+
+    /// Whether `instead` has changed values whose release has not failed.
+    pub(super) fn is_renewal(&self) -> bool {
+        let origin = self.origin.as_ref();
+        origin.is_some_and(|it| it.instead != self.instead.as_str() && it.failed.is_none())
+    }
+
+    /// The revision to which the hold returned at first, before any value changed.
+    pub(super) fn first_instead(&self) -> Revision {
+        let origin = self.origin.as_ref();
+        let first = origin.and_then(|origin| Revision::parse(&origin.instead));
+        first.unwrap_or_else(|| self.instead.clone())
+    }
+
+    /// The hold after `instead` has failed. `serving` stays in use, unless changed values have failed
+    /// and it is the revision that the user took back.
+    pub(super) fn returning_to(mut self, serving: &Revision) -> Self {
+        let first = self.first_instead();
+        let failed = std::mem::replace(&mut self.instead, serving.clone());
+        if let Some(origin) = &mut self.origin {
+            origin.failed = Some(failed.to_string());
+            if origin.revision == serving.as_str() {
+                self.instead = first;
+            }
+        }
+        self
+    }
+
     fn read(status: &Hold) -> Option<Self> {
         let Hold {
             revision,
@@ -188,6 +235,7 @@ impl RevisionHold {
             reason,
             message,
             since,
+            origin,
         } = status;
         let (revision, instead) = (Revision::parse(revision)?, Revision::parse(instead)?);
         (revision != instead).then(|| Self {
@@ -196,6 +244,7 @@ impl RevisionHold {
             reason: *reason,
             message: message.clone(),
             since: since.0,
+            origin: origin.clone(),
         })
     }
 
@@ -206,6 +255,7 @@ impl RevisionHold {
             reason,
             message,
             since,
+            origin,
         } = self;
         Hold {
             revision: revision.to_string(),
@@ -213,6 +263,7 @@ impl RevisionHold {
             reason,
             message,
             since: Time(round_up_to_second(since)),
+            origin,
         }
     }
 }
@@ -239,9 +290,12 @@ pub(crate) fn active(record: &ReleaseRecord) -> Option<Revision> {
     Revision::parse(record.active_revision.as_deref()?)
 }
 
-/// The revision that was active before.
-pub(crate) fn previous(record: &ReleaseRecord) -> Option<Revision> {
-    Revision::parse(record.previous_revision.as_deref()?)
+/// The revision that a user has just taken back. It is stored even if it never ran, because a later
+/// change of its values must be compared with it.
+pub(crate) fn taken_back(record: &ReleaseRecord) -> Option<Revision> {
+    let hold = record.hold.as_ref()?;
+    let is_first = hold.reason.is_by_user() && hold.origin.is_none();
+    Revision::parse(&hold.revision).filter(|_| is_first)
 }
 
 /// Rounds up, since the times of the Kubernetes API have whole seconds, and rounding down would end

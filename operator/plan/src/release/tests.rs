@@ -9,6 +9,7 @@ mod migrations;
 mod pod_replacement;
 mod quota_headroom;
 mod random_events;
+mod rollbacks;
 #[allow(dead_code, reason = "the simulators use the rest of it")]
 #[path = "../../tests/simulator/seed.rs"]
 mod seed;
@@ -46,6 +47,7 @@ fn desired(policy: ReleasePolicy, replicas: i32) -> DesiredRelease {
         replicas,
         policy,
         command: None,
+        instead: None,
     }
 }
 
@@ -55,6 +57,8 @@ struct StableState {
     cluster: SimulatedCluster,
     /// Answered commands, without those of [`user_command`].
     answers: usize,
+    /// Revisions that became active, in their order.
+    switches: Vec<String>,
 }
 
 /// Applies decisions until nothing changes. If the release waits for a user, the user lets it
@@ -67,11 +71,14 @@ fn run_until_stable(
     let (mut desired, mut record, mut cluster) = (desired.clone(), record.clone(), cluster.clone());
     let mut now = Timestamp::UNIX_EPOCH;
     let (mut decisions, mut answers, mut commands) = (0, 0, 0);
+    let mut switches = Vec::new();
     for _ in 0..STEPS_MAX {
         let observation = cluster.observe(&record, &desired);
         let decision = step(&desired, &observation, &record, now);
         if decision.record != record {
             answers += usize::from(decision.record.command != record.command);
+            let active = decision.record.active_revision.clone();
+            switches.extend(active.filter(|it| Some(it) != record.active_revision.as_ref()));
             decisions += 1;
             assert!(
                 decisions <= DECISIONS_MAX + 3 * commands,
@@ -100,6 +107,7 @@ fn run_until_stable(
                 decision,
                 cluster,
                 answers: answers - commands,
+                switches,
             };
         }
     }
@@ -266,7 +274,7 @@ fn a_revision_that_loses_all_replicas_three_times_after_the_switch_is_held_back(
             let is_selected = cluster.selected.as_ref() == Some(&new);
             if is_active && is_selected && cluster.ready(&revision('a')) > 0 {
                 let state = observation.revisions.get_mut(&new).unwrap();
-                (state.ready, observation.verified) = (0, false);
+                (state.ready, observation.verification) = (0, Verification::Failing);
             }
             let decision = step(&desired, &observation, &record, now);
             deaths = record.release.as_ref().and_then(|release| release.deaths);

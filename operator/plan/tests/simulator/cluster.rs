@@ -46,6 +46,8 @@ pub(crate) enum Image {
     NeverReady,
     /// The pods are ready, but answer with errors.
     Wrong,
+    /// The pods are ready, but accept no connection.
+    Deaf,
 }
 
 impl Image {
@@ -58,12 +60,13 @@ impl Image {
             Some("-crash") => Self::Crashes,
             Some("-unready") => Self::NeverReady,
             Some("-wrong") => Self::Wrong,
+            Some("-deaf") => Self::Deaf,
             _ => Self::Good,
         }
     }
 
     fn runs(self) -> bool {
-        matches!(self, Self::Good | Self::Wrong)
+        matches!(self, Self::Good | Self::Wrong | Self::Deaf)
     }
 }
 
@@ -104,6 +107,8 @@ pub(crate) struct Cluster {
     synced_quota: (usize, usize),
     /// Of a thousand pods of Jobs with a good image, this number fails.
     pub(crate) job_failures: usize,
+    /// Whether a NetworkPolicy keeps the operator from all pods. Pods still reach each other.
+    pub(crate) isolates_operator: bool,
     pub(crate) migrations: MigrationLog,
     pub(crate) data_services: DataServices,
     /// Percentage of the usual delays. With 0 the cluster reacts at once.
@@ -123,6 +128,7 @@ impl Cluster {
             quota: usize::MAX,
             synced_quota: (usize::MAX, 0),
             job_failures: 0,
+            isolates_operator: false,
             migrations: MigrationLog::default(),
             data_services: DataServices::default(),
             delay_percent,

@@ -11,6 +11,7 @@ mod ownership;
 mod release;
 mod scale;
 mod status;
+mod switches;
 mod traffic;
 
 use std::sync::Arc;
@@ -19,7 +20,7 @@ use k8s_openapi::api::apps::v1::Deployment;
 use orlop_crds::{CommonStatus, PruneRecord};
 use orlop_plan::{Kind, Object};
 
-use self::{data::PodTemplates, ownership::OwnerVersions, traffic::Traffic};
+use self::{data::PodTemplates, ownership::OwnerVersions, switches::Switches, traffic::Traffic};
 use crate::{
     api_server::{ApiServer, Resource, Stored},
     operator::{Pass, Request},
@@ -31,6 +32,7 @@ const SERVICES: Resource = Resource::Of(Kind::Service);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Invariants {
     traffic: Traffic,
+    switches: Switches,
     owner_versions: OwnerVersions,
     pod_templates: PodTemplates,
 }
@@ -64,6 +66,7 @@ impl Invariants {
                 traffic::prunes_not_all_ready_revisions(write, reported)?;
                 self.traffic.record_pruning(write, reported);
                 release::returns_only_from_an_unready_revision(write, reported)?;
+                self.switches.are_bounded(write, reported)?;
                 release::switches_only_after_promotion_and_checks(write, reported)
             }
             Request::Apply { object, version } => {

@@ -25,7 +25,7 @@ pub(crate) use self::{
 use self::{caches::Caches, observer::Reads, pass::PassResult, polls::Polls};
 use crate::{
     api_server::{ApiServer, Resource},
-    cluster::data_services::DataServices,
+    cluster::Cluster,
     seed::Dice,
 };
 
@@ -110,10 +110,10 @@ impl Process {
 
     /// Polls the data services and makes all checks that are due. Returns whether there was
     /// something new.
-    pub(crate) fn poll(&mut self, api: &ApiServer, services: &DataServices, now: i64) -> bool {
+    pub(crate) fn poll(&mut self, api: &ApiServer, cluster: &Cluster, now: i64) -> bool {
         let mut changed = Vec::new();
         for (name, polls) in &mut self.polls {
-            if polls.run(api, services, now) {
+            if polls.run(api, cluster, now) {
                 changed.push(name.clone());
             }
         }

@@ -17,7 +17,7 @@ use crate::{
 
 const SERVICES: Resource = Resource::Of(Kind::Service);
 /// Name of the AppService and of the Service for the component `frontend`.
-const FRONTEND: &str = "application-frontend";
+pub(crate) const FRONTEND: &str = "application-frontend";
 
 #[test]
 fn a_bad_image_is_reported_and_the_old_revision_keeps_serving() {
@@ -241,7 +241,7 @@ fn edit_selector(body: &mut Body, revision: Option<String>) {
     }
 }
 
-fn running_application() -> Simulation {
+pub(crate) fn running_application() -> Simulation {
     let mut simulation = Simulation::new(1, 1, 100);
     create_application(&mut simulation);
     simulation.settle();
@@ -256,7 +256,7 @@ fn create_application(simulation: &mut Simulation) {
     simulation.api.create(body, at(simulation.now)).unwrap();
 }
 
-fn set_release(simulation: &mut Simulation, release: &Value) {
+pub(crate) fn set_release(simulation: &mut Simulation, release: &Value) {
     let release = serde_json::from_value(release.clone()).unwrap();
     simulation.api.edit(PLATFORMS, PLATFORM, |body| {
         let services = &mut body.app_platform_mut().unwrap().spec.services;
@@ -265,26 +265,26 @@ fn set_release(simulation: &mut Simulation, release: &Value) {
     simulation.settle();
 }
 
-fn set_image(simulation: &mut Simulation, image: &str) {
+pub(crate) fn set_image(simulation: &mut Simulation, image: &str) {
     simulation.api.edit(PLATFORMS, PLATFORM, |body| {
         let services = &mut body.app_platform_mut().unwrap().spec.services;
         image.clone_into(&mut services[0].image);
     });
 }
 
-fn assert_recovered(simulation: &mut Simulation) {
+pub(crate) fn assert_recovered(simulation: &mut Simulation) {
     expect_ok(all_are_ready(simulation));
     expect_ok(writes_nothing_more(simulation));
 }
 
 /// Reason and message of the application's condition `Ready`.
-fn ready_condition(simulation: &Simulation) -> (String, String) {
+pub(crate) fn ready_condition(simulation: &Simulation) -> (String, String) {
     let platform = simulation.api.get(PLATFORMS, PLATFORM).unwrap();
     let ready = condition(&platform.body, "Ready").unwrap();
     (ready.reason.clone(), ready.message.clone())
 }
 
-fn selected_revision(simulation: &Simulation) -> String {
+pub(crate) fn selected_revision(simulation: &Simulation) -> String {
     let service = simulation.api.get(SERVICES, FRONTEND).unwrap();
     service.body.selector().unwrap()[labels::REVISION].clone()
 }

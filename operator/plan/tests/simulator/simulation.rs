@@ -162,7 +162,7 @@ impl Simulation {
     fn poll(&mut self) {
         let process = self.dice.below(self.processes.len());
         if self.processes[process].away_until <= self.now {
-            self.processes[process].poll(&self.api, &self.cluster.data_services, self.now);
+            self.processes[process].poll(&self.api, &self.cluster, self.now);
         }
     }
 
@@ -193,7 +193,8 @@ impl Simulation {
             self.crash(process);
             return Ok(());
         }
-        let response = if outcome == WriteOutcome::RequestLost {
+        let is_blocked = self.cluster.isolates_operator && matches!(request, Request::Command(_));
+        let response = if outcome == WriteOutcome::RequestLost || is_blocked {
             self.log(&format!("p{process} {}: request lost", describe(&request)));
             Err(ApiError::Unclear("request lost"))
         } else {
@@ -319,9 +320,8 @@ impl Simulation {
                 self.send_next(process, 0)?;
                 return Ok(true);
             }
-            let services = &self.cluster.data_services;
             if self.processes[process].leads
-                && self.processes[process].poll(&self.api, services, self.now)
+                && self.processes[process].poll(&self.api, &self.cluster, self.now)
                 || self.begin_pass(process)
             {
                 return Ok(true);

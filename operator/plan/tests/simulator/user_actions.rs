@@ -8,7 +8,7 @@ use orlop_crds::{AppPlatformSpec, app_platform::ServiceComponent};
 use orlop_plan::Kind;
 use serde_json::{Value, json};
 
-pub(crate) use self::commands::{command_declared, promote_all};
+pub(crate) use self::commands::{command_declared, command_to, promote_all};
 
 use crate::{
     api_server::{ApiServer, Propagation, Resource},
@@ -24,7 +24,7 @@ const NAMES: [&str; 4] = ["backend", "frontend", "reports", "search"];
 /// This service always has a route when it is created. A route creates the edge.
 const ROUTED: &str = NAMES[1];
 const GOOD_TAGS: [&str; 4] = ["1", "2", "3", "4"];
-const BAD_TAGS: [&str; 4] = ["5-absent", "6-crash", "7-unready", "8-wrong"];
+const BAD_TAGS: [&str; 5] = ["5-absent", "6-crash", "7-unready", "8-wrong", "9-deaf"];
 
 /// Creates an application with one to three services, and a standalone service.
 pub(crate) fn create_all(simulation: &mut Simulation) {
@@ -43,7 +43,7 @@ pub(crate) fn create_all(simulation: &mut Simulation) {
 
 /// Does one random thing.
 pub(crate) fn act(simulation: &mut Simulation) {
-    match simulation.dice.below(32) {
+    match simulation.dice.below(33) {
         0..5 => change_image(simulation),
         5..7 if simulation.dice.per_mille(500) => change_load(simulation),
         5..7 => change_replicas(simulation),
@@ -64,6 +64,7 @@ pub(crate) fn act(simulation: &mut Simulation) {
                 usize::MAX
             }
         }
+        19 => isolate_operator(simulation),
         20..22 => change_release(simulation),
         22..29 => commands::send_random(simulation),
         29..31 => change_data_services(simulation),
@@ -71,11 +72,13 @@ pub(crate) fn act(simulation: &mut Simulation) {
     }
 }
 
-/// Ends all problems that users have caused: invalid images, a small quota, taken names.
+/// Ends all problems that users have caused: invalid images, a small quota, taken names, a
+/// NetworkPolicy.
 pub(crate) fn repair_all(simulation: &mut Simulation) {
     simulation.cluster.quota = usize::MAX;
     set_load(simulation, Load::DEFAULT);
     simulation.cluster.job_failures = 0;
+    simulation.cluster.isolates_operator = false;
     manual_edits::revert(simulation);
     if live_platform(&simulation.api).is_none() {
         recreate_platform(simulation);
@@ -93,6 +96,15 @@ pub(crate) fn repair_all(simulation: &mut Simulation) {
         }
     });
     log(simulation, "repairs everything");
+}
+
+fn isolate_operator(simulation: &mut Simulation) {
+    let isolates = &mut simulation.cluster.isolates_operator;
+    *isolates = !*isolates;
+    log(
+        simulation,
+        "adds or removes a NetworkPolicy that keeps the operator out",
+    );
 }
 
 fn change_release(simulation: &mut Simulation) {
@@ -170,7 +182,7 @@ fn edit_a_service(simulation: &mut Simulation, change: impl FnOnce(&mut ServiceC
 }
 
 fn change_image(simulation: &mut Simulation) {
-    let tags = [GOOD_TAGS, BAD_TAGS].concat();
+    let tags = [&GOOD_TAGS[..], &BAD_TAGS].concat();
     let tag = *simulation.dice.pick(&tags);
     edit_a_service(simulation, |service| {
         service.image = format!("example/{}:{tag}", service.name);

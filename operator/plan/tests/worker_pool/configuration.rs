@@ -100,6 +100,26 @@ fn a_changed_value_is_a_new_revision() {
 }
 
 #[test]
+fn a_revision_that_was_aborted_before_its_start_stays_back_and_the_old_one_gets_a_new_value() {
+    let mut simulation = released("info");
+    simulation.set_release(&json!({"promote": {"mode": "Manual"}}));
+    let pod =
+        |simulation: &SimulatedPool| json!(simulation.template().metadata.unwrap().annotations);
+    let good = pod(&simulation);
+    simulation.change_spec();
+    simulation.settle();
+    let faulty = simulation.record().release.unwrap().to;
+    simulation.command("abort", &faulty);
+    simulation.settle();
+    set_level(&mut simulation, "debug");
+    simulation.settle();
+    assert_eq!(simulation.ready().1, Reason::ReleaseHeld);
+    assert_eq!(level(&simulation), "debug");
+    assert_eq!(pod(&simulation), good);
+    assert_eq!(simulation.sizes(), [(simulation.active(), 2)].into());
+}
+
+#[test]
 fn an_aborted_release_restores_the_old_value() {
     let mut simulation = released("info");
     simulation.set_release(&json!({"mode": "Overlap", "promote": {"mode": "Manual"}}));

@@ -1,7 +1,7 @@
 //! Persistent volumes of workers.
 
 use orlop_crds::Reason;
-use orlop_plan::{Kind, Object, ObjectName, Reconciler};
+use orlop_plan::{Kind, Object, ObjectName, Reconciler, labels};
 use serde_json::json;
 
 use crate::simulated_pool::{PASSES_MAX, SimulatedPool};
@@ -112,6 +112,35 @@ fn several_workers_need_a_shared_volume() {
         "{}",
         simulation.message()
     );
+}
+
+#[test]
+fn overlapping_revisions_need_a_shared_volume() {
+    let mut simulation = pool(&json!({"size": "1Gi"}));
+    simulation.set_release(&json!({"mode": "Overlap"}));
+    simulation.pass();
+    assert_eq!(simulation.ready().1, Reason::InvalidSpec);
+    let message = simulation.message();
+    assert!(message.contains("must be Handover"), "{message}");
+}
+
+#[test]
+fn a_spec_that_an_earlier_version_accepted_is_refused_only_with_its_next_change() {
+    let mut simulation = pool(&json!({"size": "1Gi"}));
+    // Earlier versions stored templates without the labels of claims.
+    for object in &mut simulation.observed.children {
+        if let Object::ControllerRevision(stored) = object {
+            let template = &mut stored.data.as_mut().unwrap().0["template"];
+            let names = template["metadata"]["labels"].as_object_mut().unwrap();
+            names.retain(|name, _| !name.starts_with(labels::WRITER_OF));
+        }
+    }
+    simulation.set_release(&json!({"mode": "Overlap"}));
+    simulation.settle();
+    assert_eq!(simulation.ready().1, Reason::Available);
+    simulation.change_spec();
+    simulation.pass();
+    assert_eq!(simulation.ready().1, Reason::InvalidSpec);
 }
 
 #[test]

@@ -1,26 +1,23 @@
-//! Checks of a new revision: which ones the operator makes in each phase, and their outcome. Checks
-//! by Jobs are in `job_checks`.
+//! Declared checks of a new revision: which ones the operator makes in each phase, and their outcome.
+//! Checks by Jobs are in `job_checks`, and the connections after a switch in `verification`.
 
-use std::{net::IpAddr, time::Duration};
+use std::net::IpAddr;
 
 use orlop_crds::release::{Check, CheckTime, ReleasePhase, ReleaseRecord};
 
-use super::{build, job_checks, validate::ValidatedService};
+use super::{build, job_checks, validate::ValidatedService, verification};
 use crate::{
     ChecksSource, Observed,
     release::{
         self, CheckOutcome,
-        check::{self, Address, CheckCount, CheckRequest, CheckResults, CheckTarget},
+        check::{self, Address, CheckCount, CheckRequest, CheckResults},
+        messages::NETWORK_POLICY,
     },
 };
 
-/// Name of the check that the Service leads to the new revision. It is not a valid name for a
-/// declared check.
-const SERVICE_CHECK: &str = "Service";
-/// New connections in a row that must be answered through the Service.
-const SERVICE_CONNECTIONS: u32 = 3;
-/// Short, because the old revision cannot drain before this check has passed.
-const SERVICE_CHECK_INTERVAL: Duration = Duration::from_millis(250);
+/// Attempts without a connection after which the status reports it. The first connections to a new
+/// preview often fail, because kube-proxy does not know its Service yet.
+const UNREACHABLE_AFTER: u32 = 3;
 
 /// Checks that the operator makes in the recorded phase.
 pub(super) fn source(
@@ -28,7 +25,7 @@ pub(super) fn source(
     record: &ReleaseRecord,
     observed: &Observed,
 ) -> Option<ChecksSource> {
-    let (phase, _, to, since) = release::under_way(record)?;
+    let (phase, from, to, since) = release::under_way(record)?;
     let requests: Vec<CheckRequest> = match phase {
         ReleasePhase::Checking => {
             let address = address(service, observed, &build::preview_name(&service.name));
@@ -37,18 +34,7 @@ pub(super) fn source(
                 .filter_map(|it| check::request_for(it, address.clone(), to.as_str(), since))
                 .collect()
         }
-        ReleasePhase::Verifying => {
-            let address = address(service, observed, &service.name)?;
-            vec![CheckRequest {
-                name: SERVICE_CHECK.to_owned(),
-                since,
-                interval: SERVICE_CHECK_INTERVAL,
-                target: CheckTarget::Connect {
-                    address,
-                    times: SERVICE_CONNECTIONS,
-                },
-            }]
-        }
+        ReleasePhase::Verifying => verification::requests(service, observed, (&from, &to), since),
         ReleasePhase::Draining => {
             let address = address(service, observed, &service.name);
             let checks = of_time(service, CheckTime::AfterSwitch);
@@ -64,15 +50,6 @@ pub(super) fn source(
 pub(super) fn of_time(service: &ValidatedService, time: CheckTime) -> impl Iterator<Item = &Check> {
     let checks = service.release.checks.iter();
     checks.filter(move |check| check.when() == time)
-}
-
-/// Whether the new revision has answered through the Service since the switch.
-pub(super) fn answers_through_service(service: &ValidatedService, observed: &Observed) -> bool {
-    let Some((ReleasePhase::Verifying, _, _, since)) = release::under_way(&service.record) else {
-        return false;
-    };
-    let count = results(observed).and_then(|results| results.of(SERVICE_CHECK, since));
-    count.is_some_and(|count| count.passed > 0)
 }
 
 pub(super) fn before_switch(service: &ValidatedService, observed: &Observed) -> CheckOutcome {
@@ -104,54 +81,89 @@ fn outcome(
         Some((current, _, _, since)) if current == phase => since,
         _ => return CheckOutcome::Pending,
     };
-    let results = results(observed);
-    let count = |check: &Check| results.and_then(|results| results.of(&check.name, since));
-    let mut all_passed = true;
-    for check in of_time(service, time) {
+    let outcomes = of_time(service, time).map(|check| {
         if check.job.is_some() {
-            match job_checks::outcome(service, check, observed) {
-                CheckOutcome::Passed => (),
-                CheckOutcome::Pending => all_passed = false,
-                failed @ CheckOutcome::Failed(_) => return failed,
-            }
-            continue;
+            return job_checks::outcome(service, check, observed);
         }
-        match count(check) {
-            Some(count) if reaches(count.failed, check.failures()) => {
-                return CheckOutcome::Failed(failure(check, count));
-            }
-            Some(count) if reaches(count.passed, check.count()) => (),
-            _ => all_passed = false,
-        }
+        let count = results(observed).and_then(|results| results.of(&check.name, since));
+        count.map_or(CheckOutcome::Pending, |count| {
+            counted_outcome(service, check, count)
+        })
+    });
+    let worst = outcomes.min_by_key(|outcome| match outcome {
+        CheckOutcome::Failed(_) => 0,
+        CheckOutcome::Unreachable(_) => 1,
+        CheckOutcome::Pending => 2,
+        CheckOutcome::Passed => 3,
+    });
+    worst.unwrap_or(CheckOutcome::Passed)
+}
+
+/// Outcome of a check that the operator makes itself.
+fn counted_outcome(service: &ValidatedService, check: &Check, count: &CheckCount) -> CheckOutcome {
+    // If the operator has connected through the Service after the switch, the network allows it, and
+    // a refused connection is the fault of the revision.
+    let has_connected = check.http.is_some()
+        && check.when() == CheckTime::AfterSwitch
+        && service.record.unverified_revision.is_none();
+    let refused = if has_connected { count.unreachable } else { 0 };
+    let failed = count.failed.saturating_add(refused);
+    if reaches(failed, check.failures()) {
+        let cause = count.why_unreachable().or(count.last_failure.as_deref());
+        let times = if failed == 1 { "time" } else { "times" };
+        let (name, cause) = (&check.name, cause.unwrap_or("no answer"));
+        return CheckOutcome::Failed(format!("check '{name}' failed {failed} {times}: {cause}"));
     }
-    if all_passed {
-        CheckOutcome::Passed
-    } else {
-        CheckOutcome::Pending
+    if reaches(count.passed, check.count()) {
+        return CheckOutcome::Passed;
     }
+    let is_unreachable =
+        count.why_unreachable().is_some() && count.unreachable >= UNREACHABLE_AFTER;
+    if is_unreachable && !has_connected {
+        return CheckOutcome::Unreachable(unreachable(check));
+    }
+    CheckOutcome::Pending
 }
 
 fn reaches(number: u32, limit: i32) -> bool {
     i64::from(number) >= i64::from(limit)
 }
 
-fn failure(check: &Check, count: &CheckCount) -> String {
-    let cause = count.last_failure.as_deref().unwrap_or("no answer");
-    let times = if count.failed == 1 { "time" } else { "times" };
-    format!(
-        "check '{}' failed {} {times}: {cause}",
-        check.name, count.failed
-    )
+/// The text has no error of the connection, which may differ between attempts.
+fn unreachable(check: &Check) -> String {
+    let name = &check.name;
+    match &check.prometheus {
+        Some(prometheus) => format!(
+            "the operator cannot ask Prometheus at {} for check '{name}'; Prometheus must be available, and {NETWORK_POLICY}",
+            prometheus.url
+        ),
+        None => format!(
+            "the operator cannot connect to the new revision for check '{name}'; the program must listen on `port`, and {NETWORK_POLICY}"
+        ),
+    }
 }
 
-fn results(observed: &Observed) -> Option<&CheckResults> {
+/// Why the operator cannot make a check of the recorded phase, if it cannot.
+pub(super) fn unreachable_check(service: &ValidatedService, observed: &Observed) -> Option<String> {
+    let outcomes = [before_switch, after_switch].map(|outcome| outcome(service, observed));
+    outcomes.into_iter().find_map(|outcome| match outcome {
+        CheckOutcome::Unreachable(cause) => Some(cause),
+        _ => None,
+    })
+}
+
+pub(super) fn results(observed: &Observed) -> Option<&CheckResults> {
     let snapshot = observed.snapshots.checks.as_ref()?;
     Some(&snapshot.answer.as_ref()?.value)
 }
 
 /// Address of a Service, once it has a cluster IP. The IP is used instead of the name, since DNS
 /// resolvers cache for a while that a name does not exist.
-fn address(service: &ValidatedService, observed: &Observed, name: &str) -> Option<Address> {
+pub(super) fn address(
+    service: &ValidatedService,
+    observed: &Observed,
+    name: &str,
+) -> Option<Address> {
     let spec = observed.service(name)?.spec.as_ref()?;
     let ip: IpAddr = spec.cluster_ip.as_deref()?.parse().ok()?;
     Some(Address {

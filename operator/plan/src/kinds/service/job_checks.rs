@@ -138,10 +138,9 @@ fn object(
         CheckTime::BeforeSwitch => build::preview_name(&service.name),
         CheckTime::AfterSwitch => service.name.clone(),
     };
-    let host = build::host(&target, &service.namespace, &service.cluster_domain);
     let url = EnvVar {
         name: URL.to_owned(),
-        value: Some(format!("http://{host}")),
+        value: Some(service.url(&target)),
         ..EnvVar::default()
     };
     let purpose = format!("{PURPOSE}{}", check.name);

@@ -12,6 +12,7 @@ mod pod;
 mod scale;
 mod status;
 mod validate;
+mod verification;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +34,7 @@ use crate::{
     Invalid, Kind, Object, ObjectName, Observed, Reconcile, Report, Settings, Sources, Writes,
     engine::{next_while_starting, soon},
     kube::quota,
-    program::{configuration, volumes},
+    program::configuration,
     release::{
         self, Decision, DesiredRelease,
         revision::Revision,
@@ -68,10 +69,18 @@ impl Reconcile for AppService {
     }
 
     fn configuration(service: &ValidatedService, observed: &Observed) -> Vec<ObjectName> {
-        let volumes = &service.spec.container.extensions.volumes;
-        let mut names = service.sources.to_read(observed);
-        names.extend(volumes::claim_names(volumes, &service.name));
+        let mut names = service.sources.to_read(&service.record, observed);
+        names.extend(service.mounter().claim_names(observed));
         names
+    }
+
+    fn needs_pods_with_claims(service: &ValidatedService, observed: &Observed) -> bool {
+        service.spec.template.replicas != Some(0) && service.mounter().may_acquire(observed)
+    }
+
+    fn refusal(service: &ValidatedService, observed: &Observed) -> Option<Invalid> {
+        let mounter = service.mounter();
+        mounter.refusal(&service.revision, service.conflict(), observed)
     }
 
     /// Checks of the release, while one is in progress.
@@ -101,12 +110,12 @@ impl Reconcile for AppService {
             replicas: scale::needed(service, &observation, observed),
             policy: service.policy.clone(),
             command: service.command.clone(),
+            instead: service.configuration.instead.clone(),
         };
         let mut decision = release::step(&desired, &observation, &known, now);
         scale::keep_autoscaled(service, &mut decision, &observation, observed);
-        if service.policy.stops_old_first {
-            volumes::start_after_others(&mut decision.run, &service.name, observed);
-        }
+        let (exclusive, stops_old_first) = (&service.exclusive, service.policy.stops_old_first);
+        exclusive.start_after_others(&mut decision.run, stops_old_first, observed);
         job_checks::record_passed(&mut decision.record, service, observed);
         let is_migrated = |revision: &Revision| !observation.migrations.due.contains(revision);
         let awaited = first_start::waits_for(service, observed);
@@ -128,8 +137,7 @@ impl Reconcile for AppService {
         let wakes = [
             decision.wake_at,
             next_while_starting(readiness.reason(), now),
-            // No watch reports that a missing object was created.
-            (readiness.reason() == Reason::ConfigMissing).then(|| soon(now)),
+            is_unwatched(readiness.reason()).then(|| soon(now)),
             view.autoscaler_wake_at(),
         ];
         Report {
@@ -142,8 +150,14 @@ impl Reconcile for AppService {
     }
 }
 
-/// Stored pod templates of the revisions that run, are migrated, or get a note about their
-/// migration. A revision whose template exists nowhere is omitted: it cannot run.
+/// Whether no watch reports the end of this cause: the creation of a ConfigMap or Secret, or the end
+/// of another owner's pod.
+pub(crate) fn is_unwatched(reason: Reason) -> bool {
+    matches!(reason, Reason::ConfigMissing | Reason::VolumeInUse)
+}
+
+/// Stored pod templates of the revisions that run, are migrated, get a note about their migration, or
+/// were taken back. A revision whose template exists nowhere is omitted: it cannot run.
 fn templates(
     service: &ValidatedService,
     observed: &Observed,
@@ -167,6 +181,7 @@ fn templates(
         let is_declared = *revision == service.revision;
         let template = Template::kept(&name, observed)
             .or_else(|| is_declared.then(|| declared(&name)))
+            .or_else(|| service.configuration.renewed(revision))
             .or_else(|| Template::running(&name, observed))?;
         let template = match &service.configuration.note {
             Some(values) if is_declared => template.with_values(Some(values.clone())),
@@ -181,6 +196,7 @@ fn templates(
     let migrated = migrated.map(|request| request.revision.clone());
     run.chain(migrated)
         .chain(migration::unrecorded_success(service, observed))
+        .chain(release::taken_back(&decision.record))
         .filter_map(|revision| {
             let template = template(&revision)?;
             Some((revision, template))
@@ -195,10 +211,8 @@ fn keep(
     objects: &[Object],
     observed: &Observed,
 ) -> BTreeSet<ObjectName> {
-    let previous = release::previous(&service.record)
-        .map(|revision| build::revision_name(&service.name, &revision));
-    let history =
-        revision_template::history(observed, service.release.strategy.history(), previous);
+    let limit = service.release.strategy.history();
+    let history = revision_template::history(&service.name, &decision.record, limit, observed);
     let mut kept: BTreeSet<ObjectName> = objects
         .iter()
         .map(Object::name)

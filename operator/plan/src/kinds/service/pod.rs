@@ -23,6 +23,7 @@ use crate::{
         pods::{self, DRAIN_PAUSE_SECS},
     },
     program::{self, Program, non_empty, probes, volumes},
+    release,
 };
 
 /// Time for open requests after the pause and the stop signal.
@@ -48,20 +49,32 @@ pub(super) fn template(service: &ValidatedService) -> PodTemplateSpec {
         program.bindings.volumes.push(config);
         program.bindings.env.extend(pods::log_origin(&labels));
     }
-    PodTemplateSpec {
+    let mut template = PodTemplateSpec {
         metadata: Some(ObjectMeta {
             labels: Some(labels),
             annotations: annotation.map(|annotation| [annotation].into()),
             ..ObjectMeta::default()
         }),
         spec: Some(PodSpec {
-            termination_grace_period_seconds: Some(DRAIN_PAUSE_SECS + STOP_SECS),
+            termination_grace_period_seconds: Some(DRAIN_PAUSE_SECS + stop_secs(service)),
             topology_spread_constraints: Some(pods::spread(&build::selector(
                 &service.name,
                 &service.revision,
             ))),
             ..program::pod(&program, main)
         }),
+    };
+    service.exclusive.guard(&mut template, service.conflict());
+    template
+}
+
+/// A revision that must stop before the next one starts has no phase `Draining`. It finishes its
+/// requests while its pod stops.
+fn stop_secs(service: &ValidatedService) -> i64 {
+    let drain = release::signed(service.release.strategy.drain()).as_secs();
+    match service.exclusive.volume() {
+        Some(_) => drain.max(STOP_SECS),
+        None => STOP_SECS,
     }
 }
 

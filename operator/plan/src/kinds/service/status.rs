@@ -11,7 +11,7 @@ use orlop_crds::{
     release::{Hold, ReleasePhase, ReleaseRecord},
 };
 
-use super::{build, job_checks, migration, validate::ValidatedService};
+use super::{build, checks, job_checks, migration, validate::ValidatedService};
 use crate::{
     ConditionUpdate, Kind, Notice, NoticeLevel, ObjectName, Observed, Readiness, Reconcile as _,
     kube::{
@@ -94,7 +94,6 @@ impl<'a> View<'a> {
     pub(super) fn status(&self) -> AppServiceStatus {
         let service = self.service;
         let selector = build::selector(&service.name, &self.decision.select);
-        let host = build::host(&service.name, &service.namespace, &service.cluster_domain);
         let Size { replicas, ready } = self.active_size;
         AppServiceStatus {
             record: self.record(),
@@ -102,11 +101,7 @@ impl<'a> View<'a> {
             ready_replicas: Some(ready),
             selector: Some(labels::selector_text(&selector)),
             summary: Some(format!("{ready}/{}", self.decision.needed)),
-            endpoint: Some(if service.speaks_http() {
-                format!("http://{host}")
-            } else {
-                format!("tcp://{host}:{}", service.port())
-            }),
+            endpoint: Some(service.url(&service.name)),
             effective: Some(EffectiveService {
                 replicas: service.spec.template.fixed_replicas(),
                 scale: service.spec.template.scale.as_ref().map(with_defaults),
@@ -117,13 +112,15 @@ impl<'a> View<'a> {
         }
     }
 
-    /// The release record with its texts, and with the reason why a migration waits.
+    /// The release record with its texts, and with the reason why a migration or a check waits.
     fn record(&self) -> ReleaseRecord {
         let service = self.service;
         let mut record = messages::with_messages(self.decision.record.clone(), &service.policy);
         let request = self.decision.migrate.as_ref();
         let reason =
             request.and_then(|request| migration::waits_for(service, request, self.observed));
+        let unreachable = checks::unreachable_check(service, self.observed);
+        let reason = reason.or(unreachable.map(|cause| format!("a connection: {cause}")));
         if let (Some(release), Some(reason)) = (&mut record.release, reason) {
             release.waits_for = Some(reason);
         }
@@ -192,7 +189,13 @@ impl<'a> View<'a> {
             let pods: Vec<&Pod> = pods_of(observed, &self.goal).collect();
             let of_pods =
                 diagnosis::diagnose(observed.deployment(&name), &pods, observed, self.now);
-            let worst = of_pods.into_iter().chain(self.missing_quota.clone()).min();
+            let unreachable = checks::unreachable_check(service, observed).map(|message| Cause {
+                reason: Reason::Unreachable,
+                message,
+            });
+            let in_use = service.exclusive.in_use(observed);
+            let causes = [of_pods, self.missing_quota.clone(), unreachable, in_use];
+            let worst = causes.into_iter().flatten().min();
             let worst = worst.map(|cause| (deployment.clone(), cause));
             worst
                 .or_else(|| job_checks::blocking_cause(service, observed, self.now))
@@ -285,7 +288,10 @@ impl<'a> View<'a> {
             kind: ConditionType::Released,
             status: self.served && hold.is_none(),
             reason,
-            message,
+            message: match messages::unverified(&self.decision.record) {
+                Some(warning) => format!("{message}; {warning}"),
+                None => message,
+            },
         }
     }
 
@@ -317,7 +323,15 @@ pub(crate) fn held(hold: &Hold) -> String {
         reason: _,
         message,
         since: _,
+        origin,
     } = hold;
+    let failed = origin.as_ref().and_then(|origin| origin.failed.as_ref());
+    let message = match failed {
+        Some(failed) => {
+            format!("{message}, and revision {failed} with the changed values has failed")
+        }
+        None => message.clone(),
+    };
     format!("revision {revision} is held back, because {message}; revision {instead} replaces it")
 }
 
@@ -326,9 +340,16 @@ pub(super) fn notices(
     planned: &AppServiceStatus,
 ) -> Vec<Notice> {
     let before = recorded.map(|status| &status.record);
-    release_step(before, &planned.record, Traffic::Requests)
-        .into_iter()
-        .collect()
+    let warning = messages::unverified(&planned.record);
+    let warning = warning.filter(|it| before.and_then(messages::unverified).as_ref() != Some(it));
+    let warning = warning.map(|message| Notice {
+        level: NoticeLevel::Warning,
+        reason: Reason::Unreachable,
+        action: "Release",
+        message,
+    });
+    let step = release_step(before, &planned.record, Traffic::Requests);
+    step.into_iter().chain(warning).collect()
 }
 
 /// Event for a new phase of a release. Worker pools publish the same.

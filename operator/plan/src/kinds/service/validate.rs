@@ -11,13 +11,13 @@ use super::{
     build,
 };
 use crate::{
-    Invalid, Observed, Settings,
+    Invalid, Kind, Observed, Settings,
     engine::validation::{NAME_CHARS_MAX, bounded, object_name},
     kube::metadata,
     program::{
         self,
         configuration::{self, Configuration, Sources},
-        volumes::ExclusiveClaims,
+        volumes::{Conflict, ExclusiveClaims, Mounter},
     },
     release::{ReleasePolicy, revision::Revision},
 };
@@ -63,12 +63,10 @@ impl ValidatedService {
             &self.record,
             observed,
         );
-        let volumes = &self.spec.container.extensions.volumes;
-        let exclusive = ExclusiveClaims::of(volumes, &self.name, observed);
-        let declared = build::revision_name(&self.name, &revision);
+        let exclusive = ExclusiveClaims::new(&self.mounter(), observed);
         let policy = self.policy.clone();
         Self {
-            policy: if exclusive.are_in_others(&declared, observed) {
+            policy: if exclusive.are_shared(&revision, &self.record, observed) {
                 policy.stopping_old_first()
             } else {
                 policy
@@ -80,11 +78,49 @@ impl ValidatedService {
         }
     }
 
+    pub(crate) fn mounter(&self) -> Mounter<'_> {
+        Mounter {
+            kind: Kind::AppService,
+            name: &self.name,
+            volumes: &self.spec.container.extensions.volumes,
+            record: &self.record,
+        }
+    }
+
+    /// A declared setting that cannot work with a claim for one writer.
+    pub(crate) fn conflict(&self) -> Option<Conflict> {
+        let (template, strategy) = (&self.spec.template, &self.release.strategy);
+        let conflicts = [
+            (template.replicas > Some(1), Conflict::Replicas),
+            (
+                template.scale.as_ref().is_some_and(|it| it.max > 1),
+                Conflict::Scale,
+            ),
+            (strategy.preview.is_some(), Conflict::Preview),
+            (
+                strategy.keep_old.is_some_and(|it| it.as_millis() > 0),
+                Conflict::KeepOld,
+            ),
+        ];
+        let mut conflicts = conflicts.into_iter();
+        conflicts.find_map(|(is_set, conflict)| is_set.then_some(conflict))
+    }
+
     /// Port of the Service.
     pub(crate) fn port(&self) -> i32 {
         match &self.workload {
             Workload::Container { port, .. } if !self.speaks_http() => *port,
             _ => build::SERVICE_PORT,
+        }
+    }
+
+    /// URL of the Service with this name: the service's own, or its preview.
+    pub(crate) fn url(&self, name: &str) -> String {
+        let host = build::host(name, &self.namespace, &self.cluster_domain);
+        if self.speaks_http() {
+            format!("http://{host}")
+        } else {
+            format!("tcp://{host}:{}", self.port())
         }
     }
 

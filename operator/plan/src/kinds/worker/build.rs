@@ -71,9 +71,9 @@ pub(super) fn objects(
         let metadata = revision_metadata(pool, revision);
         Object::from(template.controller_revision(metadata))
     });
-    let running = templates.iter().map(|(revision, template)| {
-        let replicas = sizes.get(revision).copied().unwrap_or(0);
-        Object::from(deployment(pool, declared, revision, template, replicas))
+    let running = templates.iter().filter_map(|(revision, template)| {
+        let deployment = deployment(pool, declared, revision, template, *sizes.get(revision)?);
+        Some(Object::from(deployment))
     });
     copies
         .into_iter()
@@ -139,7 +139,7 @@ pub(super) fn pod_template(
             mounts: Vec::new(),
         },
     };
-    Ok(PodTemplateSpec {
+    let mut template = PodTemplateSpec {
         metadata: Some(ObjectMeta {
             labels: Some(labels),
             annotations: Some([(labels::WORKER_CONFIG.to_owned(), config)].into()),
@@ -150,7 +150,9 @@ pub(super) fn pod_template(
             topology_spread_constraints: Some(pods::spread(&pool.identity.selector())),
             ..program::pod(&program, container(pool))
         }),
-    })
+    };
+    declared.exclusive.guard(&mut template, pool.conflict());
+    Ok(template)
 }
 
 fn deployment(

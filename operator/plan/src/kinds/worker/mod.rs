@@ -19,7 +19,7 @@ use k8s_openapi::{
 };
 use orlop_contract::HEALTH_PORT;
 use orlop_crds::{
-    BindingReference, CommonStatus as _, Reason, WorkerPool, WorkerPoolStatus,
+    BindingReference, CommonStatus as _, WorkerPool, WorkerPoolStatus,
     broker_tier::Queue,
     release::{ReleaseRecord, ReleaseStrategy},
     worker_pool::{ScalingDecision, ScalingReason},
@@ -37,11 +37,14 @@ use crate::{
     Invalid, Kind, Object, ObjectName, Observed, Reconcile, Report, Settings, Sources,
     WorkersSource, Writes,
     engine::{condition::whole_second, next_while_starting, present_reason, soon},
-    kinds::broker::{self, window},
+    kinds::{
+        broker::{self, window},
+        service,
+    },
     kube::quota::{self, QuotaHeadroom},
     program::{
         configuration::{self, Configuration},
-        volumes::{self, ExclusiveClaims},
+        volumes::ExclusiveClaims,
     },
     release::{
         self, DesiredRelease, ReleasePolicy,
@@ -82,10 +85,21 @@ impl Reconcile for WorkerPool {
     }
 
     fn configuration(pool: &ValidatedPool, observed: &Observed) -> Vec<ObjectName> {
-        let mut names = pool.sources.to_read(observed);
-        let volumes = &pool.extensions.volumes;
-        names.extend(volumes::claim_names(volumes, &pool.identity.name));
+        let mut names = pool.sources.to_read(&pool.record, observed);
+        names.extend(pool.mounter().claim_names(observed));
         names
+    }
+
+    fn needs_pods_with_claims(pool: &ValidatedPool, observed: &Observed) -> bool {
+        !pool.is_idle && pool.mounter().may_acquire(observed)
+    }
+
+    fn refusal(pool: &ValidatedPool, observed: &Observed) -> Option<Invalid> {
+        let conflict = pool
+            .conflict()
+            .filter(|_| !pool.extensions.volumes.is_empty())?;
+        let spec = build::revision(pool, declared_queue(pool, observed)?);
+        pool.mounter().refusal(&spec, Some(conflict), observed)
     }
 
     fn sources(pool: &ValidatedPool, observed: &Observed) -> Sources {
@@ -108,8 +122,7 @@ impl Reconcile for WorkerPool {
         now: Timestamp,
     ) -> Report<WorkerPoolStatus> {
         let known = release::without_messages(&pool.record);
-        let active = known.active_revision.as_deref().and_then(Revision::parse);
-        let declared = Declared::new(pool, active.as_ref(), observed);
+        let declared = Declared::new(pool, observed);
         let scaling = recorded.and_then(|status| status.scaling.as_ref());
         let decision = decide(pool, scaling, observed, now);
         let pruning = recorded.map(WorkerPoolStatus::pruning).unwrap_or_default();
@@ -120,14 +133,14 @@ impl Reconcile for WorkerPool {
                 replicas: decision.record.desired,
                 policy: policy.clone(),
                 command: pool.command.clone(),
+                instead: declared.configuration.instead.clone(),
             };
             let quota_headroom = quota_headroom(pool, revision, &declared, observed);
             let observation =
-                observation::observe(pool, observed, active.as_ref(), pruning, quota_headroom);
+                observation::observe(pool, &declared, observed, pruning, quota_headroom);
             let mut decision = release::step(&desired, &observation, &known, now);
-            if policy.stops_old_first {
-                volumes::start_after_others(&mut decision.run, &pool.identity.name, observed);
-            }
+            let exclusive = &declared.exclusive;
+            exclusive.start_after_others(&mut decision.run, policy.stops_old_first, observed);
             decision
         });
         let record = release.as_ref().map_or(&known, |release| &release.record);
@@ -148,19 +161,20 @@ impl Reconcile for WorkerPool {
             decision.wake_at,
             release.as_ref().and_then(|release| release.wake_at),
             reason.and_then(|reason| next_while_starting(reason, now)),
-            // No watch reports that a missing object was created.
-            (reason == Some(Reason::ConfigMissing)).then(|| soon(now)),
+            reason.is_some_and(service::is_unwatched).then(|| soon(now)),
         ];
         let writes = match objects(pool, &declared, release.as_ref(), observed) {
             Ok(objects) if is_recorded => {
-                let keep = keep(pool, &objects, observed);
+                let keep = keep(pool, record, &objects, observed);
                 Writes::new(objects, keep, recorded, observed)
             }
             // This pass records the decision, and the next one acts on it.
-            Ok(objects) => Writes::none(&keep(pool, &objects, observed), recorded, observed),
+            Ok(objects) => {
+                Writes::none(&keep(pool, record, &objects, observed), recorded, observed)
+            }
             Err(error) => Writes {
                 error: Some(error),
-                ..Writes::none(&keep(pool, &[], observed), recorded, observed)
+                ..Writes::none(&keep(pool, record, &[], observed), recorded, observed)
             },
         };
         Report {
@@ -184,7 +198,7 @@ struct Declared<'a> {
 }
 
 impl<'a> Declared<'a> {
-    fn new(pool: &ValidatedPool, active: Option<&Revision>, observed: &'a Observed) -> Self {
+    fn new(pool: &ValidatedPool, observed: &'a Observed) -> Self {
         let name = &pool.identity.name;
         let queue = declared_queue(pool, observed);
         let declared = queue.map(|queue| {
@@ -194,24 +208,20 @@ impl<'a> Declared<'a> {
         let (revision, configuration) = match declared {
             Some((revision, configuration)) => (Some(revision), configuration),
             // Without the declaration of the queue, the present workers continue.
-            None => (active.cloned(), Configuration::default()),
+            None => (release::active(&pool.record), Configuration::default()),
         };
         Self {
             queue,
             revision,
             configuration,
-            exclusive: ExclusiveClaims::of(&pool.extensions.volumes, name, observed),
+            exclusive: ExclusiveClaims::new(&pool.mounter(), observed),
         }
     }
 
     fn policy(&self, pool: &ValidatedPool, observed: &Observed) -> ReleasePolicy {
         let policy = ReleasePolicy::of_workers(&pool.release, stop(pool));
         let revision = self.revision.as_ref();
-        let stops_old_first = revision.is_some_and(|revision| {
-            let declared = build::revision_name(pool, revision);
-            self.exclusive.are_in_others(&declared, observed)
-        });
-        if stops_old_first {
+        if revision.is_some_and(|it| self.exclusive.are_shared(it, &pool.record, observed)) {
             policy.stopping_old_first()
         } else {
             policy
@@ -344,7 +354,8 @@ fn objects(
         return Ok(Vec::new());
     };
     let mut templates = BTreeMap::new();
-    for revision in release.run.keys() {
+    let taken_back = release::taken_back(&release.record);
+    for revision in release.run.keys().chain(&taken_back) {
         if let Some(template) = template(pool, revision, declared, observed)? {
             let users = template.users.clone().with_refused(revision, observed);
             templates.insert(revision.clone(), template.with_users(users));
@@ -372,7 +383,8 @@ fn template(
         let template = Template::new(&name, pod, observed);
         Some(template.with_copies(declared.configuration.stored()))
     } else {
-        Template::running(&name, observed)
+        let renewed = declared.configuration.renewed(revision);
+        renewed.or_else(|| Template::running(&name, observed))
     };
     Ok(template.map(|template| match noted {
         Some(values) => template.with_values(Some(values)),
@@ -381,15 +393,18 @@ fn template(
 }
 
 /// The desired objects and the history of revisions. All objects while nothing is known.
-fn keep(pool: &ValidatedPool, objects: &[Object], observed: &Observed) -> BTreeSet<ObjectName> {
+fn keep(
+    pool: &ValidatedPool,
+    record: &ReleaseRecord,
+    objects: &[Object],
+    observed: &Observed,
+) -> BTreeSet<ObjectName> {
     if objects.is_empty() {
         return observed.children.iter().map(Object::name).collect();
     }
-    let previous =
-        release::previous(&pool.record).map(|revision| build::revision_name(pool, &revision));
-    let history = pool.release.history;
-    let history = history.unwrap_or(ReleaseStrategy::DEFAULT_HISTORY);
-    let history = revision_template::history(observed, history, previous);
+    let limit = pool.release.history;
+    let limit = limit.unwrap_or(ReleaseStrategy::DEFAULT_HISTORY);
+    let history = revision_template::history(&pool.identity.name, record, limit, observed);
     let mut kept: BTreeSet<_> = objects.iter().map(Object::name).chain(history).collect();
     kept.extend(configuration::keep(&kept, observed));
     kept

@@ -2,19 +2,19 @@
 
 use orlop_crds::PruneRecord;
 
-use super::validate::ValidatedPool;
+use super::{Declared, validate::ValidatedPool};
 use crate::{
     Observed,
     kube::quota::QuotaHeadroom,
-    release::{self, CheckOutcome, Migrations, Observation, revision::Revision},
+    release::{self, CheckOutcome, Migrations, Observation, Verification},
 };
 
 /// The selected revision is the one that takes the jobs: the only one with workers, or the active
 /// one while no revision has workers.
 pub(super) fn observe(
     pool: &ValidatedPool,
+    declared: &Declared<'_>,
     observed: &Observed,
-    active: Option<&Revision>,
     pruning: &[PruneRecord],
     quota_headroom: QuotaHeadroom,
 ) -> Observation {
@@ -24,7 +24,7 @@ pub(super) fn observe(
         .filter(|(_, state)| state.replicas.is_some_and(|replicas| replicas > 0))
         .map(|(revision, _)| revision.clone());
     let selected = match (working.next(), working.next()) {
-        (None, _) => active.cloned(),
+        (None, _) => release::active(&pool.record),
         (one, None) => one,
         (Some(_), Some(_)) => None,
     };
@@ -33,9 +33,10 @@ pub(super) fn observe(
         revisions,
         migrations: Migrations::default(),
         // No Service selects workers, so there is nothing to verify.
-        verified: true,
+        verification: Verification::Answered,
         checks_before: CheckOutcome::Passed,
         checks_after: CheckOutcome::Passed,
         quota_headroom,
+        volume_in_use: declared.exclusive.in_use(observed).map(|it| it.message),
     }
 }

@@ -120,7 +120,8 @@ impl View<'_> {
         let causes = of_pods
             .into_iter()
             .chain(missing_quota)
-            .chain(missing_value);
+            .chain(missing_value)
+            .chain(self.declared.exclusive.in_use(self.observed));
         let hold = self.record.hold.as_ref();
         causes
             .map(|Cause { reason, message }| self.root_cause(reason, message))

@@ -6,7 +6,7 @@ use orlop_contract::worker::{CONCURRENCY_MAX, PREFETCH_MAX};
 use orlop_crds::{
     WorkerPool,
     pod::{Amounts, PodExtensions, ProgramOptions, Resources},
-    release::{self, ReleaseRecord, WorkerRelease},
+    release::{self, HandoverMode, ReleaseRecord, WorkerRelease},
     tier::DeletionPolicy,
     worker_pool::Scale,
 };
@@ -14,10 +14,14 @@ use serde_json::Value;
 
 use super::scaler::ScalingPolicy;
 use crate::{
-    Invalid, Settings,
+    Invalid, Kind, Settings,
     engine::validation::{bounded, image},
     kinds::tier::Tier,
-    program::{self, configuration::Sources},
+    program::{
+        self,
+        configuration::Sources,
+        volumes::{Conflict, Mounter},
+    },
     revision_fields,
 };
 
@@ -43,6 +47,8 @@ pub struct ValidatedPool {
     pub(super) release: WorkerRelease,
     /// Recorded state of the releases.
     pub(super) record: ReleaseRecord,
+    /// Whether the status records that no worker is needed.
+    pub(super) is_idle: bool,
     /// Command in the annotation of the object.
     pub(super) command: Option<String>,
     pub(super) cluster_domain: String,
@@ -85,6 +91,7 @@ pub(super) fn validate(object: &WorkerPool, settings: &Settings) -> Result<Valid
     program::check(&spec.extensions, &identity.component, replicas)?;
     let annotations = object.metadata.annotations.as_ref();
     let command = annotations.and_then(|annotations| annotations.get(release::COMMAND));
+    let scaling = object.status.as_ref().and_then(|it| it.scaling.as_ref());
     Ok(ValidatedPool {
         identity,
         image: image("spec.image", spec.image.as_ref(), &settings.images.worker)?,
@@ -110,12 +117,31 @@ pub(super) fn validate(object: &WorkerPool, settings: &Settings) -> Result<Valid
             .as_ref()
             .map(|status| status.record.clone())
             .unwrap_or_default(),
+        is_idle: scaling.is_some_and(|scaling| scaling.desired == 0),
         command: command.cloned(),
         cluster_domain: settings.cluster_domain.clone(),
     })
 }
 
 impl ValidatedPool {
+    pub(super) fn mounter(&self) -> Mounter<'_> {
+        Mounter {
+            kind: Kind::WorkerPool,
+            name: &self.identity.name,
+            volumes: &self.extensions.volumes,
+            record: &self.record,
+        }
+    }
+
+    /// A declared setting that cannot work with a claim for one writer.
+    pub(super) fn conflict(&self) -> Option<Conflict> {
+        match &self.size {
+            Size::Fixed(2..) => Some(Conflict::Replicas),
+            Size::Scaled(policy) if policy.max > 1 => Some(Conflict::Scale),
+            _ => (self.release.mode == Some(HandoverMode::Overlap)).then_some(Conflict::Overlap),
+        }
+    }
+
     /// Minimum and maximum number of workers.
     pub(super) fn bounds(&self) -> (u32, u32) {
         match &self.size {

@@ -3,7 +3,7 @@
 use orlop_crds::release::{HoldReason, Promotion, ReleasePhase};
 
 use super::{CurrentRelease, StateMachine, Traffic};
-use crate::release::{CheckOutcome, Decision};
+use crate::release::{CheckOutcome, Decision, Verification};
 
 /// A revision is held back when it has lost all its replicas this often after the switch. One loss
 /// may be the fault of a node.
@@ -33,17 +33,26 @@ impl StateMachine<'_> {
     }
 
     pub(super) fn verifying(self, release: CurrentRelease) -> Decision {
-        if self.has_elapsed(&release, self.policy.deadline)
-            && self.target == release.to
-            && self.can_return(&release)
-        {
-            let message = "it did not answer through its Service within `deadline`".to_owned();
-            return self.hold_back(release, HoldReason::DeadlineExceeded, message);
-        }
+        let verification = self.observation.verification;
+        let is_overdue =
+            self.target == release.to && self.has_elapsed(&release, self.policy.deadline);
+        let has_ended = match verification {
+            Verification::Answered => true,
+            // The endpoints alone then show that the switch has happened.
+            Verification::Unreachable => self.has_elapsed(&release, self.connections_for()),
+            Verification::Failing if is_overdue && !self.can_fail() => true,
+            Verification::Failing if is_overdue && self.can_return(&release) => {
+                let message = "it did not answer through its Service within `deadline`".to_owned();
+                return self.hold_back(release, HoldReason::DeadlineExceeded, message);
+            }
+            Verification::Failing | Verification::Pending => false,
+        };
         // A superseded revision, or one without replicas, need not answer.
         let needs_no_answer = self.target != release.to || self.desired.replicas == 0;
-        if self.observation.verified || needs_no_answer && self.is_selected(&release.to) {
-            return self.after_switch(release, |machine, release| {
+        if has_ended || needs_no_answer && self.is_selected(&release.to) {
+            return self.after_switch(release, |mut machine, release| {
+                let is_unverified = verification == Verification::Unreachable;
+                machine.unverified = is_unverified.then(|| release.to.clone());
                 machine.enter_phase(ReleasePhase::Draining, release)
             });
         }
@@ -51,10 +60,11 @@ impl StateMachine<'_> {
     }
 
     pub(super) fn draining(self, release: CurrentRelease) -> Decision {
+        let is_overdue = self.has_elapsed(&release, self.policy.deadline);
         let has_passed = match &self.observation.checks_after {
             _ if !self.needs_checks_after(&release) => true,
             CheckOutcome::Passed => true,
-            CheckOutcome::Pending if self.has_elapsed(&release, self.policy.deadline) => {
+            CheckOutcome::Pending if is_overdue => {
                 let message = "the checks after the switch took longer than `deadline`".to_owned();
                 return self.hold_back(release, HoldReason::DeadlineExceeded, message);
             }
@@ -62,7 +72,11 @@ impl StateMachine<'_> {
                 let cause = cause.clone();
                 return self.hold_back(release, HoldReason::CheckFailed, cause);
             }
-            CheckOutcome::Pending => false,
+            CheckOutcome::Unreachable(cause) if is_overdue => {
+                let cause = cause.clone();
+                return self.hold_back(release, HoldReason::Unreachable, cause);
+            }
+            CheckOutcome::Pending | CheckOutcome::Unreachable(_) => false,
         };
         let is_drained = match self.policy.traffic {
             Traffic::Requests => self.is_drained(&release),
@@ -114,8 +128,12 @@ impl StateMachine<'_> {
     fn return_from_dead_revision(self, mut release: CurrentRelease) -> Decision {
         release.deaths += 1;
         if release.deaths >= DEATHS_MAX && self.target == release.to {
-            let message = format!("it lost all its replicas {DEATHS_MAX} times");
-            return self.hold_back(release, HoldReason::Died, message);
+            if self.can_fail() {
+                let message = format!("it lost all its replicas {DEATHS_MAX} times");
+                return self.hold_back(release, HoldReason::Died, message);
+            }
+            // Both revisions have failed now, so a user must choose.
+            release.paused_since = Some(self.now);
         }
         self.enter_phase(ReleasePhase::Starting, release)
     }

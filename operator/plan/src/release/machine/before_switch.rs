@@ -33,15 +33,10 @@ impl StateMachine<'_> {
         let has_deadline = !matches!(release.phase, ReleasePhase::Migrating | ReleasePhase::Gated);
         if has_deadline
             && self.has_elapsed(&release, self.policy.deadline)
+            && self.can_fail()
             && self.can_return(&release)
         {
-            let cause = self.shortage.as_ref().map(|it| format!(": {it}"));
-            let message = format!(
-                "phase {} took longer than `deadline`{}",
-                release.phase.as_str(),
-                cause.unwrap_or_default()
-            );
-            return self.hold_back(release, HoldReason::DeadlineExceeded, message);
+            return self.miss_deadline(release);
         }
         match release.phase {
             ReleasePhase::Migrating => self.migrating(release),
@@ -54,13 +49,27 @@ impl StateMachine<'_> {
                     let cause = cause.clone();
                     self.hold_back(release, HoldReason::CheckFailed, cause)
                 }
-                CheckOutcome::Pending => self.decision(release),
+                CheckOutcome::Pending | CheckOutcome::Unreachable(_) => self.decision(release),
             },
             ReleasePhase::Gated if self.is_gate_open(&release) => self.next_phase(release),
             ReleasePhase::Gated => self.decision(release),
             _ if self.is_ready(&release) => self.next_phase(release),
             _ => self.decision(release),
         }
+    }
+
+    fn miss_deadline(self, release: CurrentRelease) -> Decision {
+        if let CheckOutcome::Unreachable(cause) = &self.observation.checks_before {
+            return self.hold_back(release, HoldReason::Unreachable, cause.clone());
+        }
+        let shortage = self.shortage.as_ref().map(ToString::to_string);
+        let cause = shortage.or_else(|| self.observation.volume_in_use.clone());
+        let message = format!(
+            "phase {} took longer than `deadline`{}",
+            release.phase.as_str(),
+            cause.map(|cause| format!(": {cause}")).unwrap_or_default()
+        );
+        self.hold_back(release, HoldReason::DeadlineExceeded, message)
     }
 
     /// Enters the next phase that has a purpose.
@@ -124,9 +133,12 @@ impl StateMachine<'_> {
         }
     }
 
-    /// Whether the new revision waits for checks or a promotion before the switch.
+    /// Whether a preview is declared, or the new revision waits for checks or a promotion before the
+    /// switch.
     pub(super) fn has_preview(&self) -> bool {
-        self.policy.checks_before || self.policy.gate != Gate::Open
+        self.policy.preview_replicas.is_some()
+            || self.policy.checks_before
+            || self.policy.gate != Gate::Open
     }
 
     fn is_gate_open(&self, release: &CurrentRelease) -> bool {

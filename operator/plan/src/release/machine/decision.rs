@@ -100,11 +100,10 @@ impl StateMachine<'_> {
 
     fn is_previewed(&self, release: &CurrentRelease) -> bool {
         self.policy.traffic == Traffic::Requests
-            && !self.policy.stops_old_first
             && self.has_preview()
             && release.promoted != Some(Promotion::Full)
             && release.phase.is_before_switch()
-            && release.phase != ReleasePhase::Migrating
+            && self.new_replicas(release).is_some()
     }
 
     fn record(self, active: Revision, release: Option<CurrentRelease>) -> ReleaseRecord {
@@ -113,6 +112,7 @@ impl StateMachine<'_> {
             previous: self.previous,
             release,
             hold: self.hold,
+            unverified: self.unverified,
             shortage: self.shortage,
             command: None,
         }

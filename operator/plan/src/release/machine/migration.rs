@@ -82,6 +82,7 @@ impl StateMachine<'_> {
         let failure = failure.map(|cause| format!("its migration {cause}"));
         match failure {
             None => self.decision(release),
+            Some(_) if !self.can_fail() => self.decision(release),
             // Without an old revision the new one is migrated like the first.
             Some(_) if is_lost(&release.from, self.observation) => {
                 let target = self.target.clone();

@@ -54,6 +54,9 @@ impl StateMachine<'_> {
         let state = self.state_of(revision);
         if state.never_available && state.ready == 0 {
             0
+        } else if self.policy.stops_old_first && state.replicas == Some(0) {
+            // It was stopped for a release that another one has superseded.
+            self.desired.replicas
         } else {
             state.replicas.unwrap_or(self.desired.replicas)
         }
@@ -87,15 +90,20 @@ impl StateMachine<'_> {
     /// Whether the old revision can serve again. One that was stopped for the new revision can be
     /// started again.
     pub(super) fn can_return(&self, release: &CurrentRelease) -> bool {
-        let was_stopped = self.policy.stops_old_first && release.from_replicas > 0;
-        was_stopped || self.state_of(&release.from).ready > 0
+        self.was_stopped(release) || self.state_of(&release.from).ready > 0
     }
 
-    /// Whether the new revision has ready replicas and the old one has none.
+    /// Whether the release itself stops the old revision, which worked until then.
+    fn was_stopped(&self, release: &CurrentRelease) -> bool {
+        self.policy.stops_old_first && release.from_replicas > 0
+    }
+
+    /// Whether the new revision has ready replicas and the old one has lost all of its own.
     pub(super) fn is_only_new_ready(&self, release: &CurrentRelease) -> bool {
         self.policy.traffic == Traffic::Requests
             && self.state_of(&release.to).ready > 0
             && self.state_of(&release.from).ready == 0
+            && !self.was_stopped(release)
     }
 
     /// Whether the old revision has ready replicas and the new one has lost all of its own.
@@ -134,9 +142,11 @@ impl StateMachine<'_> {
     }
 
     /// Returns a superseded revision if it is the only one with ready pods. It keeps serving until
-    /// the target revision is ready.
+    /// the target revision is ready. One that must stop before the target starts cannot do that.
     pub(super) fn only_ready_revision(&self, active: &Revision) -> Option<Revision> {
-        let is_needed = self.policy.traffic == Traffic::Requests && self.desired.replicas > 0;
+        let is_needed = self.policy.traffic == Traffic::Requests
+            && self.desired.replicas > 0
+            && !self.policy.stops_old_first;
         let is_none_ready =
             self.state_of(active).ready == 0 && self.state_of(&self.target).ready == 0;
         let revisions = self.observation.revisions.iter();

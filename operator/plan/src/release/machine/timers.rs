@@ -4,12 +4,16 @@ use jiff::{SignedDuration, Timestamp};
 use orlop_crds::release::ReleasePhase;
 
 use super::{CurrentRelease, Gate, StateMachine, Traffic};
-use crate::kube::pods::DRAIN_PAUSE_SECS;
+use crate::{kube::pods::DRAIN_PAUSE_SECS, release::Verification};
 
 /// Time from the decision to stop a pod until its containers have ended, without the pause in which
 /// every stopping pod still serves. Three controllers and the kubelet take part. The longest of 100
 /// releases on a busy machine took 4.2 s.
 const STOP_DELAY: SignedDuration = SignedDuration::from_secs(5);
+
+/// Time for which the operator tries to connect through a Service before it blames the network.
+/// kube-proxy and the controllers of network policies need a few seconds on a busy node.
+const CONNECTIONS_FOR: SignedDuration = SignedDuration::from_secs(10);
 
 impl StateMachine<'_> {
     pub(super) fn wake_at(&self, release: &CurrentRelease) -> Option<Timestamp> {
@@ -39,6 +43,11 @@ impl StateMachine<'_> {
             }
             ReleasePhase::Draining => self.drained_at(release),
             ReleasePhase::Keeping => after(self.policy.keep_old),
+            ReleasePhase::Verifying
+                if self.observation.verification == Verification::Unreachable =>
+            {
+                after(self.connections_for())
+            }
             _ => after(self.policy.deadline),
         };
         // A deadline has no effect while no other revision can serve. Once it is over, it causes no
@@ -48,6 +57,11 @@ impl StateMachine<'_> {
             ReleasePhase::Gated | ReleasePhase::Draining | ReleasePhase::Keeping
         );
         (!is_deadline || at > self.now).then(|| at.max(self.now))
+    }
+
+    /// Longest time of `Verifying` if the operator cannot connect.
+    pub(super) fn connections_for(&self) -> SignedDuration {
+        CONNECTIONS_FOR.min(self.policy.deadline)
     }
 
     /// Whether the release has been in its phase for this time.

@@ -6,7 +6,7 @@ use orlop_crds::release::{ReleasePhase, ReleaseRecord};
 use super::{
     super::{
         BTreeMap, CheckOutcome, Decision, DesiredRelease, Migration, Migrations, Observation,
-        QuotaHeadroom, Revision, RevisionState, Traffic,
+        QuotaHeadroom, Revision, RevisionState, Traffic, Verification,
     },
     states::revision,
 };
@@ -31,6 +31,10 @@ pub(super) struct Faults {
     pub(super) checks_pending: bool,
     /// It is ready, but does not answer through its Service.
     pub(super) unreachable: bool,
+    /// The same is true for all other revisions.
+    pub(super) none_answers: bool,
+    /// The operator can connect to no pod of any revision.
+    pub(super) isolated: bool,
 }
 
 impl Faults {
@@ -41,6 +45,8 @@ impl Faults {
         checks_after_fail: false,
         checks_pending: false,
         unreachable: false,
+        none_answers: false,
+        isolated: false,
     };
     pub(super) const NEVER_READY: Self = Self {
         never_ready: true,
@@ -90,9 +96,14 @@ impl SimulatedCluster {
             checks_after_fail,
             checks_pending,
             unreachable,
+            none_answers,
+            isolated,
         } = self.faults;
         let outcome = |phase: ReleasePhase, fails: bool| match release {
             _ if !requests => CheckOutcome::Passed,
+            Some(release) if release.phase == phase && isolated => {
+                CheckOutcome::Unreachable("no connection".to_owned())
+            }
             Some(release) if release.phase == phase => match (has_faults, checks_pending, fails) {
                 (true, true, _) => CheckOutcome::Pending,
                 (true, false, true) => CheckOutcome::Failed("check failed".to_owned()),
@@ -106,9 +117,15 @@ impl SimulatedCluster {
             self.only_revision_with_workers(record)
         };
         let is_ready = |revision: &Revision| self.ready(revision) > 0;
+        let is_failing =
+            none_answers || has_faults && unreachable || !selected.as_ref().is_some_and(is_ready);
         Observation {
-            verified: !requests
-                || !(has_faults && unreachable) && selected.as_ref().is_some_and(is_ready),
+            verification: match (requests, is_failing, isolated) {
+                (true, true, _) => Verification::Failing,
+                (true, false, true) => Verification::Unreachable,
+                _ => Verification::Answered,
+            },
+            volume_in_use: None,
             selected,
             revisions: self.revisions.clone(),
             migrations: self.migrations.clone(),

@@ -187,6 +187,7 @@ fn with_random_details(mut record: ReleaseRecord, dice: &mut Dice) -> ReleaseRec
         instead: revision(letter).to_string(),
         reason: HoldReason::Undone,
         message: String::new(),
+        origin: None,
         since: Time(Timestamp::UNIX_EPOCH),
     });
     record

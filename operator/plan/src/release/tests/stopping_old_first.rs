@@ -63,3 +63,37 @@ fn the_old_revision_starts_again_if_the_new_one_is_not_ready_within_the_deadline
         assert_eq!(end.decision.run, only, "{desired:?}");
     }
 }
+
+#[test]
+fn a_revision_that_fails_a_check_before_the_switch_gets_no_requests() {
+    let faults = Faults {
+        checks_before_fail: true,
+        ..Faults::NONE
+    };
+    for policy in policies().into_iter().filter(|policy| policy.checks_before) {
+        let (record, cluster) = only_running('a', faults);
+        let desired = desired(policy.stopping_old_first(), 1);
+        let end = run_until_stable(&desired, &record, &cluster);
+        assert_eq!(end.switches, Vec::<String>::new(), "{desired:?}");
+        let hold = end.decision.record.hold.unwrap();
+        assert_eq!(hold.reason, HoldReason::CheckFailed, "{desired:?}");
+        let only = BTreeMap::from([(revision('a'), 1)]);
+        assert_eq!(end.decision.run, only, "{desired:?}");
+    }
+}
+
+#[test]
+fn the_stopped_revision_starts_again_while_a_later_one_waits_for_its_promotion() {
+    let manual = ReleasePolicy {
+        gate: Gate::Manual,
+        ..policy()
+    };
+    let (_, cluster) = only_running('a', Faults::NONE);
+    let cluster = cluster.with_running('a', 0).with_running('b', 1);
+    let record = recorded_release(ReleasePhase::Checking, 'a', 'b', 1);
+    let desired = desired(manual.stopping_old_first(), 1);
+    let observation = cluster.observe(&record, &desired);
+    let decision = step(&desired, &observation, &record, Timestamp::UNIX_EPOCH);
+    assert_eq!(decision.select, revision('a'));
+    assert_eq!(decision.run, BTreeMap::from([(revision('a'), 1)]));
+}

@@ -118,7 +118,11 @@ fn new_pod(
             pod_ip: Some(address.to_string()),
             ..PodStatus::default()
         }),
-        ..Pod::default()
+        // The operator only reads the spec of pods with a claim.
+        spec: template.spec.clone().filter(|spec| {
+            let mut volumes = spec.volumes.iter().flatten();
+            volumes.any(|volume| volume.persistent_volume_claim.is_some())
+        }),
     };
     set_ready(&mut pod, false, now);
     pod
@@ -153,7 +157,7 @@ fn initial_state(image: Image) -> ContainerState {
         ..ContainerState::default()
     };
     match image {
-        Image::Good | Image::Wrong => waiting("ContainerCreating"),
+        Image::Good | Image::Wrong | Image::Deaf => waiting("ContainerCreating"),
         Image::CannotBePulled => waiting("ImagePullBackOff"),
         Image::Crashes => ContainerState {
             terminated: Some(ContainerStateTerminated {

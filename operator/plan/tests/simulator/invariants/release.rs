@@ -172,6 +172,21 @@ pub(super) fn keeps_replicas_while_draining(
     Ok(())
 }
 
+/// Whether the observed status records that another revision starts in place of this one.
+pub(super) fn is_replaced(write: &AppliedWrite<'_>, revision: &str) -> bool {
+    let release = record(write).and_then(|record| record.release.as_ref());
+    release.is_some_and(|it| it.from == revision && it.phase == ReleasePhase::Starting)
+}
+
+/// Whether a new status of an AppService has another active revision.
+pub(super) fn is_inactive(reported: &Object, revision: &str) -> bool {
+    let Object::AppService(service) = reported else {
+        return false;
+    };
+    let status = service.status.as_ref();
+    status.is_some_and(|status| status.record.active_revision.as_deref() != Some(revision))
+}
+
 fn service<'a>(write: &'a AppliedWrite<'_>) -> Option<&'a AppService> {
     write.pass.main.body.app_service()
 }

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use k8s_openapi::api::apps::v1::Deployment;
 use orlop_crds::PruneRecord;
 use orlop_plan::{Kind, Object, ObjectName, labels};
 
@@ -186,6 +187,11 @@ impl Traffic {
         if !is_ready || !observed_ready(write.pass, name, revision) {
             return Ok(());
         }
+        // A revision whose volume allows one writer stops before the next one starts.
+        let has_one_writer = target.body.deployment().is_some_and(has_one_writer);
+        if has_one_writer && release::is_replaced(write, revision) {
+            return Ok(());
+        }
         let deployment = target.body.name();
         let is_selected = selection.current.as_deref() == Some(revision);
         if is_selected && declared_replicas(write) != Some(0) {
@@ -226,7 +232,9 @@ pub(super) fn prunes_not_all_ready_revisions(
             let suffix = deployment.metadata.name.as_ref()?.strip_prefix(name)?;
             let revision = suffix.strip_prefix('-')?;
             let uid = deployment.metadata.uid.as_deref().unwrap_or_default();
-            observed_ready(write.pass, name, revision).then_some((uid, revision))
+            // A revision that is held back must free its volume before the old one can be ready.
+            let must_stop = has_one_writer(deployment) && release::is_inactive(reported, revision);
+            (observed_ready(write.pass, name, revision) && !must_stop).then_some((uid, revision))
         }
         _ => None,
     });
@@ -241,6 +249,12 @@ pub(super) fn prunes_not_all_ready_revisions(
         ),
         _ => Ok(()),
     }
+}
+
+/// Only a Deployment whose volume allows one writer has this strategy.
+fn has_one_writer(deployment: &Deployment) -> bool {
+    let strategy = deployment.spec.as_ref().and_then(|it| it.strategy.as_ref());
+    strategy.is_some_and(|strategy| strategy.type_.as_deref() == Some("Recreate"))
 }
 
 /// Number of pods of the revision that are ready now.

@@ -2,7 +2,7 @@
 
 use orlop_plan::{
     Answer, CheckRequest, Snapshot,
-    check::{CheckResults, CheckTarget},
+    check::{CheckFailure, CheckResults, CheckTarget},
 };
 
 use crate::{
@@ -32,11 +32,11 @@ impl Checks {
     }
 
     /// Makes all checks that are due. Returns whether there was one.
-    pub(super) fn run(&mut self, api: &ApiServer, now: i64) -> bool {
+    pub(super) fn run(&mut self, api: &ApiServer, is_isolated: bool, now: i64) -> bool {
         let is_due = |request: &&CheckRequest| self.results.is_due(request, at(now));
         let due = self.requests.iter().filter(is_due);
         let results: Vec<_> = due
-            .map(|request| (request, result(api, &request.target)))
+            .map(|request| (request, result(api, is_isolated, &request.target)))
             .collect();
         if results.is_empty() {
             return false;
@@ -56,8 +56,9 @@ impl Checks {
     }
 }
 
-fn result(api: &ApiServer, target: &CheckTarget) -> Result<(), String> {
+fn result(api: &ApiServer, is_isolated: bool, target: &CheckTarget) -> Result<(), CheckFailure> {
     match target {
+        _ if is_isolated => Err(CheckFailure::Unreachable("no connection".to_owned())),
         CheckTarget::Connect { address, times: _ } => network::connect(api, &address.host),
         CheckTarget::Http { address, .. } => network::get(api, &address.host),
         CheckTarget::Prometheus { .. } => Ok(()),

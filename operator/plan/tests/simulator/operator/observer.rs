@@ -61,6 +61,11 @@ where
     let mut unwatched = reconciler.unwatched(&observed);
     unwatched.extend(reconciler.recorded_secrets());
     reader.read_unwatched(unwatched, &mut observed);
+    if reconciler.needs_pods_with_claims(&observed) {
+        let pods = reader.api.list(Resource::Pod);
+        let pods = pods.filter_map(|stored| stored.body.pod());
+        observed.pods_with_claims = pods.filter(|pod| pod.spec.is_some()).cloned().collect();
+    }
     if let Some(defect) = reader.defect {
         defect.hide(&mut observed);
     }

@@ -1,12 +1,14 @@
 //! The operator's polls of data services, which run in the background.
 
 use jiff::{SignedDuration, Timestamp};
-use orlop_plan::{Answer, ReadFailure, Snapshot, Snapshots, Sources, worker::WorkerReading};
+use orlop_plan::{
+    Answer, ReadFailure, Snapshot, Snapshots, Sources, cache::reading::State, worker::WorkerReading,
+};
 
 use super::checks::Checks;
 use crate::{
     api_server::ApiServer,
-    cluster::{at, data_services::DataServices},
+    cluster::{Cluster, at},
 };
 
 /// Age at which the plans ignore an answer.
@@ -53,21 +55,31 @@ impl Polls {
 
     /// Polls all sources and makes the checks that are due. Returns whether the object must be
     /// reconciled.
-    pub(super) fn run(&mut self, api: &ApiServer, services: &DataServices, now: i64) -> bool {
-        let mut has_news = self.checks.run(api, now);
+    pub(super) fn run(&mut self, api: &ApiServer, cluster: &Cluster, now: i64) -> bool {
+        let (services, is_isolated) = (&cluster.data_services, cluster.isolates_operator);
+        let mut has_news = self.checks.run(api, is_isolated, now);
         let Self {
             sources, snapshots, ..
         } = self;
+        let blocked = || "no connection".to_owned();
         if let Some(source) = &sources.rabbitmq {
-            let answer = services.read_broker(api, source);
+            let answer = if is_isolated {
+                Err(ReadFailure::Unreachable(blocked()))
+            } else {
+                services.read_broker(api, source)
+            };
             has_news |= store(&mut snapshots.rabbitmq, answer, at(now));
         }
         if let Some(source) = &sources.valkey {
-            let answer = services.read_cache(api, source);
+            let mut answer = services.read_cache(api, source);
+            let nodes = answer.nodes.values_mut();
+            for node in nodes.filter(|node| is_isolated && node.address.is_some()) {
+                node.state = State::Unreachable(blocked());
+            }
             has_news |= store(&mut snapshots.valkey, Ok(answer), at(now));
         }
         if sources.workers.is_some() {
-            // All workers are idle.
+            // All workers are idle, or none is reached. The reading is the same.
             let answer = WorkerReading::default();
             has_news |= store(&mut snapshots.workers, Ok(answer), at(now));
         }

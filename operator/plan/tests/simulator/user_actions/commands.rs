@@ -65,9 +65,13 @@ pub(crate) fn command_declared(simulation: &mut Simulation, service: &str, verb:
     let held_back = record.hold.map(|hold| hold.revision);
     let declared = held_back.or(record.release.map(|release| release.to));
     if let Some(revision) = declared {
-        let target = (APP_SERVICES, service.to_owned());
-        command(simulation, &target, verb, &revision);
+        command_to(simulation, service, verb, &revision);
     }
+}
+
+pub(crate) fn command_to(simulation: &mut Simulation, service: &str, verb: Verb, revision: &str) {
+    let target = (APP_SERVICES, service.to_owned());
+    command(simulation, &target, verb, revision);
 }
 
 fn releases(api: &ApiServer) -> Vec<(Target, ReleaseRecord)> {
