@@ -220,10 +220,10 @@ spec:
                 properties:
                   http:
                     description: |-
-                      Service that gets each job in a POST request. Status 2xx: the job is done. 429, 502, 503,
-                      504 or no connection: the job is sent again later, and no attempt is counted. 408, 425,
-                      other 5xx or no answer in time: the attempt has failed. Any other status: the job becomes a
-                      dead letter.
+                      Service that gets each job in a POST request. Status 2xx: the job is done. 429, 503, no
+                      connection, or 502 or 504 within a second: the job is sent again later, and no attempt is
+                      counted. 408, 425, other 5xx or no answer in time: the attempt has failed. Any other status:
+                      the job becomes a dead letter.
                     properties:
                       path:
                         description: Absolute path of the request, with an optional query.
