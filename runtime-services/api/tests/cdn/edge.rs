@@ -1,11 +1,16 @@
 //! Headers for a CDN, and the cache of the edge.
 
-use std::convert::Infallible;
+use std::{convert::Infallible, time::Duration};
 
 use axum::{body::Body, response::Response};
-use futures::{future::join_all, stream};
+use futures::{StreamExt as _, future::join_all, stream};
 use jiff::Timestamp;
 use serde_json::{Value, json};
+use tokio::{
+    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    net::TcpStream,
+    time::timeout,
+};
 
 use crate::{
     application::{Api, Edge, with_api},
@@ -16,7 +21,8 @@ use crate::{
 
 const NOT_SHARED: &str = "no-store, max-age=0";
 
-/// Answers with the number of the request. The query sets `status`, `size`, `chunked` and headers.
+/// Answers with the number of the request. The query sets `status`, `size`, `chunked`, `endless` and
+/// headers.
 fn service(request: &Received, number: usize) -> Response {
     let mut response = Response::builder();
     let mut body = Body::from(number.to_string());
@@ -26,6 +32,10 @@ fn service(request: &Received, number: usize) -> Response {
             "status" => response = response.status(&*value),
             "size" => body = Body::from("a".repeat(value.parse().unwrap())),
             "chunked" => body = Body::from_stream(stream::iter([Ok::<_, Infallible>("a")])),
+            "endless" => {
+                let first = stream::iter([Ok::<_, Infallible>("data: first\n\n")]);
+                body = Body::from_stream(first.chain(stream::pending()));
+            }
             header => response = response.header(header, &*value),
         }
     }
@@ -274,6 +284,47 @@ async fn the_sizes_of_a_stored_response_and_of_the_cache_are_limited() {
         edge.client.get(&path).await.expect(200);
     }
     until("nginx has removed responses", async || edge.stored() <= 4).await;
+}
+
+#[tokio::test]
+#[ignore = "needs the image of the edge: ORLOP_TEST_EDGE"]
+async fn a_large_file_passes_the_cache_and_the_service_gets_the_ranges() {
+    let (edge, web) = start(&with_service(&cached())).await;
+    let whole = edge.client.get("/?size=20000000").await.expect(200);
+    assert_eq!(whole.body.len(), 20_000_000);
+
+    let path = "/?status=206&size=10&content-range=bytes+90-99/20000000";
+    let range = [("range", "bytes=90-99"), ("if-range", "\"a\"")];
+    let part = get(edge.client, path, &range).await.expect(206);
+    assert_eq!(part.header("content-range"), "bytes 90-99/20000000");
+    assert_eq!((part.body.len(), &*control(&part)), (10, "max-age=60"));
+    let received = web.received().pop().unwrap();
+    for (name, value) in range {
+        assert_eq!(received.headers()[name], value);
+    }
+    assert_eq!(edge.stored(), 0);
+}
+
+#[tokio::test]
+#[ignore = "needs the image of the edge: ORLOP_TEST_EDGE"]
+async fn a_stream_arrives_while_it_is_open_and_its_events_are_never_shared() {
+    let (edge, _web) = start(&with_service(&cached())).await;
+    for (media_type, is_event) in [("text/event-stream", true), ("application/x-ndjson", false)] {
+        let mut stream = TcpStream::connect(edge.client.0).await.unwrap();
+        let request = format!(
+            "GET /?endless&content-type={media_type} HTTP/1.1\r\nhost: a\r\naccept: {media_type}\r\n\r\n"
+        );
+        stream.write_all(request.as_bytes()).await.unwrap();
+        let mut received = Vec::new();
+        while !String::from_utf8_lossy(&received).contains("data: first") {
+            let read = timeout(Duration::from_secs(15), stream.read_buf(&mut received));
+            assert!(read.await.unwrap().unwrap() > 0, "the stream has ended");
+        }
+        let received = String::from_utf8_lossy(&received);
+        assert_eq!(received.contains(NOT_SHARED), is_event, "{received}");
+        // A request that does not use the cache cannot wait for its lock.
+        assert_eq!(received.contains("Cache-Status"), !is_event, "{received}");
+    }
 }
 
 #[tokio::test]

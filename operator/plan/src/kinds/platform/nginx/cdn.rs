@@ -4,6 +4,8 @@
 //!   nothing that the edge has derived from a request.
 //! - For a personal request the cache is off. `proxy_cache_bypass` would remove its conditions and
 //!   its range.
+//! - It is also off for a range and for a stream of events. nginx would read a large file from its
+//!   first to its last byte for each range, and the readers of a stream would wait for the lock.
 //! - The lock of the cache only applies to a missing entry. While an expired one is replaced, other
 //!   readers get the old response. nginx keeps that response if the new one must not be stored, so
 //!   the key contains a period of time, which limits its age.
@@ -49,7 +51,8 @@ pub(super) fn directives(routed: &[Routed<'_>]) -> String {
 ///
 /// - `$orlop_cdn_request` is empty for a read without credentials, an upgrade and a body.
 /// - `$orlop_cdn_personal`, which a location sets, is empty if it is no preview either.
-/// - `$orlop_cdn_private` is empty if the service does not forbid sharing its response.
+/// - `$orlop_cdn_private` is empty if the service does not forbid sharing its response, and the
+///   response is no stream of events.
 /// - `$orlop_cdn_keyed_control` allows only responses that a purge can remove. A revision from
 ///   before the route had `cdn` sends no keys.
 fn maps() -> String {
@@ -61,8 +64,9 @@ fn maps() -> String {
         HEAD::  '';
         HEAD::0 '';
     }}
-    map "$upstream_http_cache_control,$upstream_http_cdn_cache_control,$upstream_http_surrogate_control" $orlop_cdn_forbidden {{
+    map "$upstream_http_cache_control,$upstream_http_cdn_cache_control,$upstream_http_surrogate_control;$upstream_http_content_type" $orlop_cdn_forbidden {{
         default '';
+        "~*;text/event-stream" 1;
         "~*private|no-store" 1;
     }}
     map "$upstream_http_set_cookie$orlop_cdn_forbidden:$upstream_http_vary" $orlop_cdn_private {{
@@ -103,7 +107,11 @@ fn cache() -> String {
     proxy_cache_lock_age 3s;
     proxy_cache_lock_timeout 3s;
     proxy_cache_use_stale updating;
-    map $orlop_cdn_personal $orlop_cdn_zone {{
+    map $http_accept $orlop_cdn_stream {{
+        default '';
+        "~*text/event-stream" 1;
+    }}
+    map "$orlop_cdn_personal$http_range$orlop_cdn_stream" $orlop_cdn_zone {{
         default off;
         ''      orlop.responses;
     }}
