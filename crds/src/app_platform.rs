@@ -2,6 +2,7 @@
 
 mod job;
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -300,7 +301,37 @@ crate::status! {
         /// Address of the edge inside the cluster.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub endpoint: Option<String>,
+        /// Components that are no longer declared. Each is deleted when nothing needs it any more.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub retiring: Vec<RetiringComponent>,
+        /// Certificates that the edge serves.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub certificates: Vec<CertificateStatus>,
     }
+}
+
+/// Component that is no longer declared, but still runs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RetiringComponent {
+    /// Name of the component.
+    pub name: String,
+    /// Kind of its object.
+    pub kind: String,
+    /// Components that still use it or do not replace it yet, and `edge`.
+    pub needed_by: Vec<String>,
+}
+
+/// Certificate that the edge serves.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CertificateStatus {
+    /// Secret that the certificate was read from.
+    pub secret_name: String,
+    /// End of its validity.
+    pub expires_at: Time,
+    /// Time from which the status warns of its end.
+    pub renew_by: Time,
 }
 
 /// State of one component.

@@ -244,7 +244,7 @@ pub struct EdgeTls {
     )]
     pub hosts: Vec<String>,
     /// Secret with the keys `tls.crt` and `tls.key`. When it changes, the pods of the edge are
-    /// replaced.
+    /// replaced. While it is missing or invalid, they keep its last good certificate.
     #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
     pub secret_name: String,
 }

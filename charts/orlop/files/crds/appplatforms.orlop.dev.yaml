@@ -2295,7 +2295,7 @@ spec:
                         secretName:
                           description: |-
                             Secret with the keys `tls.crt` and `tls.key`. When it changes, the pods of the edge are
-                            replaced.
+                            replaced. While it is missing or invalid, they keep its last good certificate.
                           maxLength: 253
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -5456,10 +5456,10 @@ spec:
                       properties:
                         http:
                           description: |-
-                            Service that gets each job in a POST request. Status 2xx: the job is done. 429, 502, 503,
-                            504 or no connection: the job is sent again later, and no attempt is counted. 408, 425,
-                            other 5xx or no answer in time: the attempt has failed. Any other status: the job becomes a
-                            dead letter.
+                            Service that gets each job in a POST request. Status 2xx: the job is done. 429, 503, no
+                            connection, or 502 or 504 within a second: the job is sent again later, and no attempt is
+                            counted. 408, 425, other 5xx or no answer in time: the attempt has failed. Any other status:
+                            the job becomes a dead letter.
                           properties:
                             path:
                               description: Absolute path of the request, with an optional query.
@@ -6513,6 +6513,28 @@ spec:
                 - object
                 - reason
                 type: object
+              certificates:
+                description: Certificates that the edge serves.
+                items:
+                  description: Certificate that the edge serves.
+                  properties:
+                    expiresAt:
+                      description: End of its validity.
+                      format: date-time
+                      type: string
+                    renewBy:
+                      description: Time from which the status warns of its end.
+                      format: date-time
+                      type: string
+                    secretName:
+                      description: Secret that the certificate was read from.
+                      type: string
+                  required:
+                  - expiresAt
+                  - renewBy
+                  - secretName
+                  type: object
+                type: array
               components:
                 description: State of each component and of the edge.
                 items:
@@ -6790,6 +6812,30 @@ spec:
                   - uid
                   type: object
                 maxItems: 64
+                type: array
+              retiring:
+                description: >-
+                  Components that are no longer declared. Each is deleted when nothing needs it
+                  any more.
+                items:
+                  description: Component that is no longer declared, but still runs.
+                  properties:
+                    kind:
+                      description: Kind of its object.
+                      type: string
+                    name:
+                      description: Name of the component.
+                      type: string
+                    neededBy:
+                      description: Components that still use it or do not replace it yet, and `edge`.
+                      items:
+                        type: string
+                      type: array
+                  required:
+                  - kind
+                  - name
+                  - neededBy
+                  type: object
                 type: array
               summary:
                 description: Number of ready parts and of all parts, for example `3/3`.

@@ -6,12 +6,15 @@ use anyhow::{Context as _, Result, ensure};
 use futures::{SinkExt as _, StreamExt as _};
 use http::Request;
 use k8s_openapi::api::core::v1::Pod;
-use kube::{Api, api::ListParams};
+use kube::{
+    Api, ResourceExt as _,
+    api::{DeleteParams, ListParams},
+};
 use orlop_suites::{
     Response, TestNamespace, WAIT_MAX, eventually, figure, figure_seconds, fixture, get,
     in_namespace, observe_for, ready_object, send, wait_for_reason, with,
 };
-use rcgen::generate_simple_self_signed;
+use rcgen::{KeyPair, generate_simple_self_signed};
 use serde_json::{Value, json};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
@@ -241,8 +244,7 @@ async fn restarts(pods: &Api<Pod>) -> Result<i32> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn http_works_without_the_certificate_and_a_changed_one_is_used_within_a_minute() -> Result<()>
-{
+async fn the_edge_works_while_its_certificate_is_missing_changed_and_invalid() -> Result<()> {
     in_namespace("certificate", async |namespace| {
         let tls = json!([{"secretName": "certificate"}]);
         let manifest = with(application()?, "/spec/edge/tls", tls)?;
@@ -261,25 +263,51 @@ async fn http_works_without_the_certificate_and_a_changed_one_is_used_within_a_m
             json_of(&get(edge, "/headers").await?)
         })
         .await?;
-        store_certificate(namespace, "first.example.com").await?;
+        store_certificate(namespace, "first.example.com", None).await?;
         ready_object(namespace, &manifest, WAIT_MAX).await?;
         let client = SocketAddr::new(namespace.service_ip("routes-client").await?, 80);
         has_certificate(client, "first.example.com", WAIT_MAX).await?;
-        store_certificate(namespace, "second.example.com").await?;
+        store_certificate(namespace, "second.example.com", None).await?;
         let changed = Instant::now();
         has_certificate(client, "second.example.com", CERTIFIED_WITHIN).await?;
         figure_seconds("edge.certificate-used-after", changed.elapsed());
-        Ok(())
+
+        store_certificate(namespace, "third.example.com", Some(KeyPair::generate()?)).await?;
+        let facts = ["Secret 'certificate'", "last good certificate"];
+        wait_for_reason(namespace, &manifest, "CertificateInvalid", &facts, WAIT_MAX).await?;
+        let of_edge = ListParams::default().labels("app.kubernetes.io/name=edge");
+        let at_once = DeleteParams::default().grace_period(1);
+        let pods = namespace.api::<Pod>();
+        let old = pods.list(&of_edge).await?;
+        pods.delete_collection(&at_once, &of_edge).await?;
+        eventually(WAIT_MAX, "the old pods have ended", async || {
+            for pod in &old {
+                ensure!(
+                    pods.get_opt(&pod.name_any()).await?.is_none(),
+                    "one is left"
+                );
+            }
+            Ok(())
+        })
+        .await?;
+        has_certificate(client, "second.example.com", WAIT_MAX).await
     })
     .await
 }
 
-/// Stores a certificate for a host.
-async fn store_certificate(namespace: &TestNamespace, host: &str) -> Result<()> {
+/// Stores a certificate for a host, with its own key or with another one.
+async fn store_certificate(
+    namespace: &TestNamespace,
+    host: &str,
+    other: Option<KeyPair>,
+) -> Result<()> {
     let certified = generate_simple_self_signed([host.to_owned()])?;
     let data = BTreeMap::from([
         ("tls.crt", certified.cert.pem()),
-        ("tls.key", certified.signing_key.serialize_pem()),
+        (
+            "tls.key",
+            other.unwrap_or(certified.signing_key).serialize_pem(),
+        ),
     ]);
     let secret = json!({
         "apiVersion": "v1", "kind": "Secret", "metadata": {"name": "certificate"},

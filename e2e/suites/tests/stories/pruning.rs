@@ -1,14 +1,16 @@
-//! A service that is removed from the manifest.
+//! Services that are removed from the manifest, or renamed.
 
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Pod;
 use kube::{ResourceExt as _, api::ListParams};
+use orlop_crds::AppService;
 use orlop_suites::{
-    WAIT_MAX, eventually, fixture, get, in_namespace, operator_objects, ready_object,
+    Load, RequestStream, WAIT_MAX, eventually, fixture, get, in_namespace, operator_objects,
+    ready_object, with,
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 
 #[tokio::test]
 async fn objects_of_a_removed_service_are_deleted_and_all_others_stay() -> Result<()> {
@@ -52,6 +54,38 @@ async fn objects_of_a_removed_service_are_deleted_and_all_others_stay() -> Resul
             Ok(())
         })
         .await
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_renamed_service_loses_no_request() -> Result<()> {
+    in_namespace("renamed", async |namespace| {
+        let routes = json!([{"name": "root", "path": "/"}]);
+        let old = with(fixture("one-service")?, "/spec/services/0/routes", routes)?;
+        namespace.start(&old).await?;
+        let edge = namespace.edge_address("one-service").await?;
+        eventually(WAIT_MAX, "the edge answers", async || {
+            let status = get(edge, "/").await?.status;
+            ensure!(status == 200, "the status is {status}");
+            Ok(())
+        })
+        .await?;
+
+        let load = Load::start(edge, &RequestStream::plain(10));
+        let new = with(old, "/spec/services/0/name", json!("frontend"))?;
+        namespace.apply(&new).await?;
+        let services = namespace.api::<AppService>();
+        let pods = ListParams::default().labels("orlop.dev/owner-name=one-service-web");
+        eventually(WAIT_MAX, "the old service has ended", async || {
+            let is_deleted = services.get_opt("one-service-web").await?.is_none();
+            let pods = namespace.api::<Pod>().list(&pods).await?.items.len();
+            ensure!(is_deleted && pods == 0, "it has {pods} pods");
+            Ok(())
+        })
+        .await?;
+        ready_object(namespace, &new, WAIT_MAX).await?;
+        load.stop().await?.ensure_nothing_lost()
     })
     .await
 }

@@ -1,14 +1,12 @@
 //! The edge of an application: the configuration of nginx, and the objects around it.
 
+mod certificates;
+
 use std::{collections::BTreeMap, env, fs, path::Path, process::Command};
 
 use jiff::Timestamp;
-use k8s_openapi::{
-    ByteString,
-    api::{apps::v1::DeploymentStatus, core::v1::Secret},
-};
-use orlop_crds::{AppPlatform, Reason};
-use orlop_plan::{Images, Kind, Object, Observed, Plan, Settings};
+use orlop_crds::AppPlatform;
+use orlop_plan::{Images, Kind, Object, Observed, Settings};
 use proptest::{collection::vec, prelude::*, test_runner::TestCaseError};
 use serde_json::{Value, json};
 
@@ -32,31 +30,19 @@ fn platform(routes: &Value, edge: &Value) -> AppPlatform {
     serde_json::from_value(platform).unwrap()
 }
 
-fn planned(platform: &AppPlatform, secrets: Vec<Secret>) -> Plan<orlop_crds::AppPlatformStatus> {
-    let observed = Observed {
-        secrets,
-        ..Observed::default()
-    };
-    planned_over(platform, &observed)
-}
-
-fn planned_over(
-    platform: &AppPlatform,
-    observed: &Observed,
-) -> Plan<orlop_crds::AppPlatformStatus> {
-    let settings = Settings {
+fn settings() -> Settings {
+    Settings {
         cluster_domain: "cluster.local".to_owned(),
         images: Images {
             edge: "edge:1".to_owned(),
             ..Images::default()
         },
-    };
-    plan(platform, observed, &settings, Timestamp::UNIX_EPOCH)
+    }
 }
 
-fn objects(platform: &AppPlatform, secrets: Vec<Secret>) -> Vec<Object> {
-    let mut objects = Vec::new();
-    for write in planned(platform, secrets).writes {
+fn objects(platform: &AppPlatform) -> Vec<Object> {
+    let (mut objects, nothing) = (Vec::new(), Observed::default());
+    for write in plan(platform, &nothing, &settings(), Timestamp::UNIX_EPOCH).writes {
         store(&mut objects, write, 1);
     }
     objects
@@ -76,7 +62,7 @@ fn nginx_conf(platform: &AppPlatform) -> Option<String> {
 }
 
 fn files(platform: &AppPlatform) -> Option<BTreeMap<String, String>> {
-    let objects = objects(platform, Vec::new());
+    let objects = objects(platform);
     let mut configs = objects.into_iter().filter_map(|object| match object {
         Object::ConfigMap(config) => Some(*config),
         _ => None,
@@ -97,16 +83,6 @@ fn server<'a>(config: &'a Directive, host: &str) -> &'a Directive {
         it.name() == "server" && listens && names == host
     };
     servers.find(is_wanted).unwrap()
-}
-
-fn certificate(name: &str, content: &str) -> Secret {
-    let data =
-        ["tls.crt", "tls.key"].map(|key| (key.to_owned(), ByteString(content.as_bytes().to_vec())));
-    Secret {
-        metadata: serde_json::from_value(json!({"name": name})).unwrap(),
-        data: Some(BTreeMap::from(data)),
-        ..Secret::default()
-    }
 }
 
 #[test]
@@ -249,86 +225,16 @@ fn pages_of_allowed_origins_can_use_a_route() {
 }
 
 #[test]
-fn a_changed_certificate_replaces_the_pods() {
-    let edge = json!({"tls": [{"secretName": "certificate"}]});
-    let platform = platform(&json!([{"name": "root", "path": "/"}]), &edge);
-    let pods = |content| {
-        let objects = objects(&platform, vec![certificate("certificate", content)]);
-        object(&objects, Kind::Deployment)["spec"]["template"].clone()
-    };
-    let (first, second) = (pods("first"), pods("second"));
-    assert_eq!(first, pods("first"));
-    let config = "orlop.dev/config";
-    let annotation = |pods: &Value| pods["metadata"]["annotations"][config].clone();
-    assert_ne!(annotation(&first), annotation(&second));
-    let volume = &first["spec"]["volumes"][2]["projected"]["sources"][0]["secret"];
-    assert_eq!(volume["name"], "certificate");
-    assert_eq!(volume["items"][0]["path"], "certificate/tls.crt");
-}
-
-#[test]
-fn a_missing_certificate_is_the_cause_of_the_edge() {
-    let edge = json!({"tls": [{"secretName": "certificate"}]});
-    let platform = platform(&json!([{"name": "root", "path": "/"}]), &edge);
-    let cause = |secrets| {
-        let components = planned(&platform, secrets).status.components;
-        let edge = components.into_iter().find(|it| it.name == "edge");
-        edge.unwrap().cause.unwrap()
-    };
-    let missing = cause(Vec::new());
-    assert_eq!(missing.reason, Reason::ConfigMissing);
-    assert_eq!(
-        missing.detail,
-        "Secret 'certificate' of `edge.tls` does not exist"
-    );
-    let starting = cause(vec![certificate("certificate", "content")]);
-    assert_eq!(starting.reason, Reason::Starting);
-}
-
-#[test]
-fn a_missing_certificate_is_left_out_unless_a_ready_pod_has_it() {
-    let edge = json!({"tls": [{"secretName": "certificate"}]});
-    let platform = platform(&json!([{"name": "root", "path": "/"}]), &edge);
-    let mut children = objects(&platform, Vec::new());
-    for child in &mut children {
-        if let Object::Deployment(deployment) = child {
-            deployment.status = Some(DeploymentStatus::default());
-        }
-    }
-    let template = &object(&children, Kind::Deployment)["spec"]["template"];
-    for (ready, has_certificate) in [("False", false), ("True", true)] {
-        let mut pod = template.clone();
-        pod["status"] = json!({"conditions": [{"type": "Ready", "status": ready}]});
-        let observed = Observed {
-            children: children.clone(),
-            pods: vec![serde_json::from_value(pod).unwrap()],
-            ..Observed::default()
-        };
-        let mut after = children.clone();
-        for write in planned_over(&platform, &observed).writes {
-            store(&mut after, write, 2);
-        }
-        for kind in [Kind::ConfigMap, Kind::Deployment] {
-            let text = object(&after, kind).to_string();
-            assert_eq!(text.contains("tls.crt"), has_certificate, "{text}");
-        }
-    }
-}
-
-#[test]
 fn options_of_the_edge_appear_in_its_objects() {
-    let objects = objects(
-        &platform(
-            &json!([{"name": "root", "path": "/", "host": "shop.example.com"}]),
-            &json!({
-                "nodeSelector": {"disk": "ssd"},
-                "annotations": {"note": "text", "orlop.dev/config": "changed"},
-                "labels": {"team": "a", "app.kubernetes.io/managed-by": "changed"},
-                "ingress": {"className": "public"},
-            }),
-        ),
-        Vec::new(),
-    );
+    let objects = objects(&platform(
+        &json!([{"name": "root", "path": "/", "host": "shop.example.com"}]),
+        &json!({
+            "nodeSelector": {"disk": "ssd"},
+            "annotations": {"note": "text", "orlop.dev/config": "changed"},
+            "labels": {"team": "a", "app.kubernetes.io/managed-by": "changed"},
+            "ingress": {"className": "public"},
+        }),
+    ));
     let pods = &object(&objects, Kind::Deployment)["spec"]["template"];
     assert_eq!(pods["spec"]["nodeSelector"], json!({"disk": "ssd"}));
     assert_ne!(
@@ -400,18 +306,30 @@ fn nginx_accepts_the_configuration() {
     .unwrap();
     fs::write(root.join("tmp/resolver.conf"), "resolver 127.0.0.1;\n").unwrap();
 
-    let cors =
-        json!({"origins": ["http://localhost:5173", "https://*.example.com"], "credentials": true});
+    // nginx refuses an origin or a location that occurs twice, and some forms of addresses.
+    let origins = [
+        "http://localhost:5173",
+        "https://*.example.com",
+        "http://localhost:5173",
+    ];
+    let cors = json!({"origins": origins, "credentials": true});
+    let proxies = [
+        "10.0.0.1/8",
+        "2001:db8::/32",
+        "1:2:3:4:5:6:7::",
+        "255.255.255.255/32",
+    ];
     let routes = json!([
         {"name": "root", "path": "/"},
         {"name": "files", "path": "/files", "maxBodySize": "1Gi", "timeout": "5m", "buffering": "Responses"},
         {"name": "rpc", "path": "/rpc", "protocol": "GRPC"},
         {"name": "host", "path": "/", "host": "shop.example.com", "cors": cors},
         {"name": "below", "path": "/", "host": "*.example.com"},
+        {"name": "like-preview", "path": "/next/files", "host": "blog.example.org"},
         {"name": "cached", "path": "/cached", "cdn": {"ttl": "1m", "edgeTtl": "1s", "keys": ["a"]}},
     ]);
     let mut edge = json!({
-        "trustedProxies": ["10.0.0.0/8", "2001:db8::/32"],
+        "trustedProxies": proxies,
         "tls": [{"secretName": "certificate", "hosts": ["shop.example.com"]}],
         "cors": {"origins": ["*"]},
     });
@@ -431,21 +349,20 @@ fn nginx_accepts_the_configuration() {
         for (name, text) in files(&platform).unwrap() {
             fs::write(root.join("tmp").join(name), text).unwrap();
         }
-        let tested = Command::new("chroot")
-            .arg("--userspec=65532:65532")
-            .arg(root)
-            .args([
-                "/usr/sbin/nginx",
-                "-t",
-                "-e",
-                "stderr",
-                "-c",
-                "/tmp/nginx.conf",
-            ])
-            .output()
-            .unwrap();
-        let output = String::from_utf8_lossy(&tested.stderr);
-        assert!(tested.status.success(), "{preview}: {output}");
-        assert!(!output.contains("[warn]"), "{preview}: {output}");
+        assert_eq!(nginx_test("/tmp/nginx.conf"), Ok(()), "{preview}");
     }
+}
+
+/// The error is the output of an nginx that refuses the configuration or warns.
+#[allow(clippy::unwrap_in_result)]
+fn nginx_test(config: &str) -> Result<(), String> {
+    let tested = Command::new("chroot")
+        .arg("--userspec=65532:65532")
+        .arg(env::var("ORLOP_TEST_EDGE").unwrap())
+        .args(["/usr/sbin/nginx", "-t", "-e", "stderr", "-c", config])
+        .output()
+        .unwrap();
+    let output = String::from_utf8_lossy(&tested.stderr);
+    let is_accepted = tested.status.success() && !output.contains("[warn]");
+    is_accepted.then_some(()).ok_or_else(|| output.into_owned())
 }

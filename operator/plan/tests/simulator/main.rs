@@ -18,6 +18,7 @@ mod cluster;
 mod data_services;
 mod faults;
 mod final_state;
+mod handover;
 mod invariants;
 mod isolation;
 mod kinds;

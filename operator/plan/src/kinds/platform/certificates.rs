@@ -1,75 +1,206 @@
-//! Certificates of the edge, in Secrets of the user.
+//! Certificates of the edge.
+//!
+//! The pods never read the Secrets of the user. They read a copy with the certificates that have
+//! passed the checks. While a Secret is missing or invalid, its last good certificate is taken from
+//! the previous copy. Without one it is left out, so that the other hosts and HTTP work. An issuer
+//! may need HTTP to create the Secret.
 
-use k8s_openapi::api::core::v1::Secret;
-use orlop_crds::{Reason, edge::Edge};
-use serde_json::{Value, json};
+mod pair;
 
+use std::collections::BTreeMap;
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::{ByteString, api::core::v1::Secret, apimachinery::pkg::apis::meta::v1::Time};
+use orlop_crds::{
+    Reason,
+    app_platform::CertificateStatus,
+    edge::{Edge, EdgeTls},
+};
+use serde_json::json;
+
+use self::pair::Pair;
 use crate::{
     Observed,
-    engine::diff,
-    kube::diagnosis::{Cause, is_ready},
+    engine::{condition::whole_second, diff},
+    kube::diagnosis::Cause,
 };
 
 /// Keys of a Secret with a certificate.
 pub(super) const KEYS: [&str; 2] = ["tls.crt", "tls.key"];
+
+/// The warning begins this long before a certificate expires, but not before the last quarter of its
+/// lifetime. cert-manager and certbot renew a certificate when a third is left.
+const WARNING_MAX: SignedDuration = SignedDuration::from_hours(21 * 24);
+/// The clock of an issuer may be ahead by this time.
+const CLOCK_SKEW_MAX: SignedDuration = SignedDuration::from_mins(5);
 
 pub(super) fn names(edge: &Edge) -> Vec<String> {
     let names = edge.tls.iter().map(|it| it.secret_name.clone());
     names.collect()
 }
 
-/// Changes when a certificate does.
-pub(super) fn fingerprint(edge: &Edge, observed: &Observed) -> Value {
-    let of = |name: &String| {
-        let data = secret(name, observed).and_then(|secret| secret.data.as_ref());
-        json!(data.map(|data| diff::fingerprint(&json!(KEYS.map(|key| data.get(key))))))
-    };
-    names(edge).iter().map(of).collect()
+/// Key of a file in the copy.
+pub(super) fn copied_key(tls: &EdgeTls, key: &str) -> String {
+    let [name, hosts] = fingerprints(tls);
+    format!("{name}-{hosts}-{key}")
 }
 
-/// The edge without the certificates that no pod can mount, so that its other hosts and HTTP work.
-/// An issuer may need HTTP to create the Secret. A certificate stays while a ready pod has it.
-///
-/// Nothing is left out before the Deployment runs, so `orlop render` shows all certificates.
-pub(super) fn without_missing(edge: &Edge, deployment: &str, observed: &Observed) -> Edge {
-    let mut edge = edge.clone();
-    let deployment = observed.deployment(deployment);
-    if deployment.is_some_and(|deployment| deployment.status.is_some()) {
-        edge.tls.retain(|tls| {
-            let name = &tls.secret_name;
-            problem(name, observed).is_none() || is_in_use(name, observed)
+/// Fingerprints of the Secret's name, which can be too long for a key, and of the hosts.
+fn fingerprints(EdgeTls { hosts, secret_name }: &EdgeTls) -> [String; 2] {
+    [json!(secret_name), json!(hosts)].map(|it| diff::fingerprint(&it))
+}
+
+/// The copied certificate of the same Secret, or else of the same hosts. The hosts may have got
+/// another Secret, which its issuer has not created yet.
+fn last_good(tls: &EdgeTls, copies: &[&Secret]) -> Option<Pair> {
+    let find = |fingerprint: &str, copy: &Secret| {
+        let [chain, key] = KEYS.map(|key| {
+            let mut files = copy.data.iter().flatten();
+            files.find(|(name, _)| name.contains(fingerprint) && name.ends_with(key))
         });
-    }
-    edge
-}
-
-fn is_in_use(name: &str, observed: &Observed) -> bool {
-    let ready = observed.pods.iter().filter(|pod| is_ready(pod));
-    let volumes = ready.filter_map(|pod| pod.spec.as_ref()?.volumes.as_ref());
-    let sources = volumes
-        .flatten()
-        .filter_map(|volume| volume.projected.as_ref()?.sources.as_ref());
-    let mut secrets = sources.flatten().filter_map(|it| it.secret.as_ref());
-    secrets.any(|secret| secret.name == name)
-}
-
-/// Why the pods of the edge cannot mount a certificate.
-pub(super) fn missing(edge: &Edge, observed: &Observed) -> Option<Cause> {
-    let names = names(edge);
-    let message = names.iter().find_map(|name| problem(name, observed))?;
-    Some(Cause {
-        reason: Reason::ConfigMissing,
-        message,
-    })
-}
-
-fn problem(name: &str, observed: &Observed) -> Option<String> {
-    let Some(secret) = secret(name, observed) else {
-        return Some(format!("Secret '{name}' of `edge.tls` does not exist"));
+        Pair::read(&chain?.1.0, &key?.1.0).ok()
     };
-    let has = |key: &str| secret.data.iter().any(|data| data.contains_key(key));
-    let key = KEYS.into_iter().find(|key| !has(key))?;
-    Some(format!("Secret '{name}' of `edge.tls` has no key '{key}'"))
+    let mut fingerprints = fingerprints(tls).into_iter();
+    fingerprints.find_map(|it| copies.iter().find_map(|copy| find(&it, copy)))
+}
+
+/// The certificates of `edge.tls`, in the same order.
+pub(super) struct Certificates<'a>(Vec<Certificate<'a>>);
+
+struct Certificate<'a> {
+    declared: &'a EdgeTls,
+    served: Option<Pair>,
+    /// What is wrong with the Secret.
+    problem: Option<Cause>,
+}
+
+impl<'a> Certificates<'a> {
+    /// `copies`: names of the earlier copies, the newest first.
+    pub(super) fn new(
+        edge: &'a Edge,
+        copies: &[String],
+        observed: &Observed,
+        now: Timestamp,
+    ) -> Self {
+        let copies = copies.iter().filter_map(|name| secret(name, observed));
+        let copies: Vec<_> = copies.collect();
+        let certificates = edge.tls.iter();
+        let certificates = certificates.map(|it| Certificate::new(it, &copies, observed, now));
+        Self(certificates.collect())
+    }
+
+    /// The certificates that nginx uses. `with_missing` adds those whose Secret does not exist.
+    pub(super) fn tls(&self, with_missing: bool) -> Vec<EdgeTls> {
+        let is_missing = |cause: &Cause| with_missing && cause.reason == Reason::ConfigMissing;
+        let all = self.0.iter();
+        let used = all.filter(|it| it.served.is_some() || it.problem.iter().any(is_missing));
+        used.map(|it| it.declared.clone()).collect()
+    }
+
+    /// Data of the copy.
+    pub(super) fn files(&self) -> BTreeMap<String, ByteString> {
+        let files = self.served().flat_map(|(tls, pair)| {
+            let files = KEYS.into_iter().zip([&pair.chain, &pair.key]);
+            files.map(|(key, text)| (copied_key(tls, key), ByteString(text.clone().into())))
+        });
+        files.collect()
+    }
+
+    /// The most severe problem of a Secret.
+    pub(super) fn problem(&self) -> Option<Cause> {
+        let problems = self.0.iter().filter_map(|it| it.problem.clone());
+        problems.min_by_key(|cause| cause.reason)
+    }
+
+    /// The certificate that expires first, if it should have been renewed.
+    pub(super) fn warning(&self, now: Timestamp) -> Option<Cause> {
+        let due = self.served().filter(|(_, pair)| renew_by(pair) <= now);
+        let (tls, pair) = due.min_by_key(|(_, pair)| pair.not_after)?;
+        let (name, end) = (&tls.secret_name, pair.not_after);
+        Some(Cause {
+            reason: Reason::CertificateExpiring,
+            message: format!("the certificate in Secret '{name}' of `edge.tls` expires at {end}"),
+        })
+    }
+
+    pub(super) fn status(&self) -> Vec<CertificateStatus> {
+        let status = self.served().map(|(tls, pair)| CertificateStatus {
+            secret_name: tls.secret_name.clone(),
+            expires_at: Time(pair.not_after),
+            renew_by: Time(renew_by(pair)),
+        });
+        status.collect()
+    }
+
+    fn served(&self) -> impl Iterator<Item = (&EdgeTls, &Pair)> {
+        let all = self.0.iter();
+        all.filter_map(|it| Some((it.declared, it.served.as_ref()?)))
+    }
+}
+
+impl<'a> Certificate<'a> {
+    fn new(declared: &'a EdgeTls, copies: &[&Secret], observed: &Observed, now: Timestamp) -> Self {
+        let name = &declared.secret_name;
+        let found = secret(name, observed).ok_or_else(|| missing("does not exist".to_owned()));
+        let (stored, problem) = match found.and_then(read) {
+            Ok(pair) => (Some(pair.clone()), out_of_time(&pair, now)),
+            Err(problem) => (None, Some(problem)),
+        };
+        // nginx starts with an expired certificate, so that one only gives way to a valid one.
+        let is_better = |last: &Pair| stored.is_none() || out_of_time(last, now).is_none();
+        let last = problem.as_ref().and_then(|_| last_good(declared, copies));
+        let last = last.filter(is_better);
+        let remark = last.as_ref().map(|last| {
+            let end = last.not_after;
+            format!(", so the edge keeps its last good certificate, which is valid until {end}")
+        });
+        let remark = remark.unwrap_or_default();
+        let problem = problem.map(|Cause { reason, message }| Cause {
+            reason,
+            message: format!("Secret '{name}' of `edge.tls` {message}{remark}"),
+        });
+        Self {
+            declared,
+            served: last.or(stored),
+            problem,
+        }
+    }
+}
+
+fn read(secret: &Secret) -> Result<Pair, Cause> {
+    let [chain, key] = KEYS.map(|key| {
+        let file = secret.data.as_ref().and_then(|data| data.get(key));
+        file.ok_or_else(|| missing(format!("has no key '{key}'")))
+    });
+    Pair::read(&chain?.0, &key?.0).map_err(invalid)
+}
+
+fn out_of_time(pair: &Pair, now: Timestamp) -> Option<Cause> {
+    let (begin, end) = (pair.not_before, pair.not_after);
+    let message = if end < now {
+        format!("has a certificate that has expired at {end}")
+    } else if begin.duration_since(now) > CLOCK_SKEW_MAX {
+        format!("has a certificate that is not valid before {begin}")
+    } else {
+        return None;
+    };
+    Some(invalid(message))
+}
+
+fn renew_by(pair: &Pair) -> Timestamp {
+    let lifetime = pair.not_after.duration_since(pair.not_before);
+    let time = pair.not_after.checked_sub(WARNING_MAX.min(lifetime / 4));
+    whole_second(time.unwrap_or(pair.not_after))
+}
+
+fn missing(message: String) -> Cause {
+    let reason = Reason::ConfigMissing;
+    Cause { reason, message }
+}
+
+fn invalid(message: String) -> Cause {
+    let reason = Reason::CertificateInvalid;
+    Cause { reason, message }
 }
 
 fn secret<'a>(name: &str, observed: &'a Observed) -> Option<&'a Secret> {

@@ -1,18 +1,21 @@
 //! State of a component that has an object of its own.
 
-use orlop_crds::{CommonStatus, ConditionType, Reason, RootCause, app_platform::ComponentStatus};
+use orlop_crds::{
+    CommonStatus, ConditionType, Reason, RootCause, app_platform::ComponentStatus,
+    release::ReleaseRecord,
+};
 
 use crate::{Object, ObjectName, kinds::broker};
 
-/// `child`: the component's object, called `name`. `is_pending`: whether this pass changes it.
+/// `child`: the component's object, called `name`. `pending`: why it lacks its declared spec.
 pub(super) fn status(
     component: &str,
     name: &ObjectName,
     child: Option<&Object>,
-    is_pending: bool,
+    pending: Option<&str>,
 ) -> ComponentStatus {
     let status = child.and_then(Object::status);
-    let (reason, message, cause) = match reported(child, status, is_pending) {
+    let (reason, message, cause) = match reported(child, status, pending) {
         Ok((status, reason, message)) => (reason, message.to_owned(), status.cause().cloned()),
         Err(detail) => {
             let cause = RootCause {
@@ -38,7 +41,7 @@ pub(super) fn status(
             Some(message)
         },
         cause: cause.filter(|_| !ready),
-        revision: child.and_then(revision),
+        revision: child.and_then(|it| releases(it)?.active_revision.clone()),
         replicas: status.and_then(CommonStatus::summary).map(str::to_owned),
         endpoint: child.and_then(endpoint),
         runs: Vec::new(),
@@ -50,15 +53,15 @@ pub(super) fn status(
 fn reported<'a>(
     child: Option<&Object>,
     status: Option<&'a dyn CommonStatus>,
-    is_pending: bool,
-) -> Result<(&'a dyn CommonStatus, Reason, &'a str), &'static str> {
+    pending: Option<&'a str>,
+) -> Result<(&'a dyn CommonStatus, Reason, &'a str), &'a str> {
     let child = child.ok_or("is being created")?;
     // Another object will replace it.
     if child.metadata().deletion_timestamp.is_some() {
         return Err("is being deleted and will be created again");
     }
-    if is_pending {
-        return Err("its new spec is being applied");
+    if let Some(why) = pending {
+        return Err(why);
     }
     let status = status.ok_or("is being started")?;
     // A component keeps its conditions while it does not know the state of a data service.
@@ -88,13 +91,12 @@ fn broker_warning(child: &Object) -> Option<String> {
     broker::warning(&status.dead_letters, &status.undeclared_queues)
 }
 
-fn revision(child: &Object) -> Option<String> {
-    let record = match child {
-        Object::AppService(child) => &child.status.as_ref()?.record,
-        Object::WorkerPool(child) => &child.status.as_ref()?.record,
-        _ => return None,
-    };
-    record.active_revision.clone()
+pub(super) fn releases(child: &Object) -> Option<&ReleaseRecord> {
+    match child {
+        Object::AppService(child) => Some(&child.status.as_ref()?.record),
+        Object::WorkerPool(child) => Some(&child.status.as_ref()?.record),
+        _ => None,
+    }
 }
 
 fn endpoint(child: &Object) -> Option<String> {

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use k8s_openapi::{
     api::{
         apps::v1::{Deployment, DeploymentSpec},
         core::v1::{
             ConfigMap, ConfigMapVolumeSource, Container, ContainerPort, EmptyDirVolumeSource,
-            KeyToPath, PodSpec, PodTemplateSpec, ProjectedVolumeSource, SecretProjection, Service,
-            ServicePort, ServiceSpec, Volume, VolumeMount, VolumeProjection,
+            KeyToPath, PodSpec, PodTemplateSpec, Secret, SecretVolumeSource, Service, ServicePort,
+            ServiceSpec, Volume, VolumeMount,
         },
         policy::v1::PodDisruptionBudget,
     },
@@ -24,13 +25,22 @@ use orlop_crds::{
 };
 use serde_json::json;
 
-use super::{EDGE, certificates, children, ingress, nginx, validate::ValidatedPlatform};
+use super::{
+    EDGE,
+    certificates::{self, Certificates},
+    children,
+    handover::routes::Routes,
+    ingress, nginx, rollout,
+    validate::{Routed, ValidatedPlatform},
+};
 use crate::{
-    Object, Observed,
+    Kind, Object, ObjectName, Observed,
     engine::diff,
     kube::{labels, pods},
 };
 
+/// Name of the volume with the certificates.
+const TLS: &str = "tls";
 /// Directory in which the image reads its configuration.
 const CONFIG_DIR: &str = "/etc/orlop/edge";
 /// Port of the Service for HTTP.
@@ -43,46 +53,148 @@ const STOP_SECS: i64 = 15 + 30;
 /// kubelet evicts a pod whose volume is larger.
 const CACHE_SIZE_MAX: &str = "3Gi";
 
-/// All objects of the edge in the order in which they are applied. Empty without routes.
-pub(super) fn objects(platform: &ValidatedPlatform, observed: &Observed) -> Vec<Object> {
-    let Some(edge) = &platform.edge else {
-        return Vec::new();
-    };
-    let served = certificates::without_missing(edge, &name(platform), observed);
-    let config = nginx::files(platform, &served);
-    // The pods read these files only when they start.
-    let files = json!([config, certificates::fingerprint(edge, observed)]);
-    let fingerprint = diff::fingerprint(&files);
-    let mut objects: Vec<Object> = vec![
-        config_map(platform, config).into(),
-        deployment(platform, &served, fingerprint).into(),
-        service(platform, edge).into(),
-    ];
-    if edge.replicas() > 1 {
-        objects.push(disruption_budget(platform).into());
+/// The edge in one pass.
+pub(super) struct DesiredEdge<'a> {
+    platform: &'a ValidatedPlatform,
+    pub(super) declared: &'a Edge,
+    pub(super) routes: Routes,
+    pub(super) certificates: Certificates<'a>,
+    /// The declared edge with only the certificates that nginx uses.
+    served: Edge,
+    files: BTreeMap<String, String>,
+    /// Fingerprint of the files and of the certificates. The pods read them only when they start.
+    fingerprint: String,
+    /// ConfigMaps that pods may still use. Empty when all pods have switched.
+    earlier: Vec<&'a ConfigMap>,
+}
+
+impl<'a> DesiredEdge<'a> {
+    pub(super) fn new(
+        platform: &'a ValidatedPlatform,
+        declared: &'a Edge,
+        routes: Routes,
+        observed: &'a Observed,
+        now: Timestamp,
+    ) -> Self {
+        let copies = rollout::secret_names(platform, observed);
+        let certificates = Certificates::new(declared, &copies, observed, now);
+        // Nothing is missing before the Deployment runs, so `orlop render` shows all certificates.
+        let deployment = observed.deployment(&name(platform));
+        let is_new = deployment.is_none_or(|deployment| deployment.status.is_none());
+        let served = Edge {
+            tls: certificates.tls(is_new),
+            ..declared.clone()
+        };
+        let files = nginx::files(platform, &routes.routed(), &served);
+        let fingerprint = diff::fingerprint(&json!([files, certificates.files()]));
+        let mut earlier = rollout::config_maps(observed);
+        if rollout::has_switched(platform, &fingerprint, observed, now) {
+            earlier.clear();
+        }
+        Self {
+            platform,
+            declared,
+            routes,
+            certificates,
+            served,
+            files,
+            fingerprint,
+            earlier,
+        }
     }
-    let ingress = edge.ingress.as_ref();
-    objects.extend(ingress.map(|it| ingress::ingress(platform, edge, it).into()));
-    objects
+
+    /// All objects in the order in which they are applied.
+    pub(super) fn objects(&self) -> Vec<Object> {
+        let (platform, edge) = (self.platform, self.declared);
+        let config = ObjectMeta {
+            name: Some(self.config_name()),
+            ..metadata(platform)
+        };
+        // The ConfigMap comes first, because only its name leads to the Secret.
+        let mut objects = vec![config_map(config.clone(), self.files.clone())];
+        let copies = self.certificates.files();
+        if !copies.is_empty() {
+            objects.push(Object::from(Secret {
+                metadata: config,
+                type_: Some("Opaque".to_owned()),
+                data: Some(copies),
+                ..Secret::default()
+            }));
+        }
+        objects.push(config_map(metadata(platform), self.record()));
+        objects.push(deployment(self).into());
+        objects.push(service(platform, edge).into());
+        if edge.replicas() > 1 {
+            objects.push(disruption_budget(platform).into());
+        }
+        if let Some(declared) = &edge.ingress {
+            let routed = self.routes.routed();
+            objects.push(ingress::ingress(platform, &routed, edge, declared).into());
+        }
+        objects
+    }
+
+    /// The earlier configurations, while pods may use them.
+    pub(super) fn keep(&self, observed: &Observed) -> Vec<ObjectName> {
+        if self.earlier.is_empty() {
+            return Vec::new();
+        }
+        let children = observed.children.iter().map(Object::name);
+        let configs = children.filter(|it| matches!(it.kind, Kind::ConfigMap | Kind::Secret));
+        configs.collect()
+    }
+
+    /// Whether a pod may send requests to the Service.
+    pub(super) fn leads_to(&self, service: &str) -> bool {
+        let earlier = self.earlier.iter().filter_map(|it| it.data.as_ref());
+        let mut all = earlier.chain([&self.files]);
+        all.any(|files| nginx::leads_to(self.platform, files, service))
+    }
+
+    /// The served routes. Pods of version 0.1.0 read their configuration from the same ConfigMap, so
+    /// it stays there until they have ended.
+    fn record(&self) -> BTreeMap<String, String> {
+        let name = Some(name(self.platform));
+        let live = self.earlier.iter().find(|it| it.metadata.name == name);
+        let mut data = live.and_then(|it| it.data.clone()).unwrap_or_default();
+        data.retain(|key, _| self.files.contains_key(key));
+        data.extend(self.routes.record());
+        data
+    }
+
+    fn config_name(&self) -> String {
+        rollout::config_name(self.platform, &self.fingerprint)
+    }
+
+    fn has_cache(&self) -> bool {
+        self.routes.routed().iter().any(Routed::is_cached_at_edge)
+    }
+}
+
+pub(super) fn has_certificates(deployment: &Deployment) -> bool {
+    let pod = deployment.spec.iter().flat_map(|it| &it.template.spec);
+    let mut volumes = pod.flat_map(|pod| &pod.volumes).flatten();
+    volumes.any(|volume| volume.name == TLS)
 }
 
 pub(super) fn name(platform: &ValidatedPlatform) -> String {
     platform.object_name(EDGE)
 }
 
-fn config_map(platform: &ValidatedPlatform, files: BTreeMap<String, String>) -> ConfigMap {
-    ConfigMap {
-        metadata: metadata(platform),
+fn config_map(metadata: ObjectMeta, files: BTreeMap<String, String>) -> Object {
+    Object::from(ConfigMap {
+        metadata,
         data: Some(files),
         ..ConfigMap::default()
-    }
+    })
 }
 
-fn deployment(platform: &ValidatedPlatform, edge: &Edge, fingerprint: String) -> Deployment {
+fn deployment(desired: &DesiredEdge<'_>) -> Deployment {
+    let (platform, edge) = (desired.platform, &desired.served);
     let mut labels = labels_of(platform, edge);
     labels.extend(selector(platform));
-    let mut annotations = annotations(&edge.annotations);
-    annotations.insert(labels::CONFIG.to_owned(), fingerprint);
+    labels.insert(labels::CONFIG.to_owned(), desired.fingerprint.clone());
+    let annotations = annotations(&edge.annotations);
     Deployment {
         metadata: metadata(platform),
         spec: Some(DeploymentSpec {
@@ -93,10 +205,10 @@ fn deployment(platform: &ValidatedPlatform, edge: &Edge, fingerprint: String) ->
             template: PodTemplateSpec {
                 metadata: Some(ObjectMeta {
                     labels: Some(labels),
-                    annotations: Some(annotations),
+                    annotations: (!annotations.is_empty()).then_some(annotations),
                     ..ObjectMeta::default()
                 }),
-                spec: Some(pod(platform, edge)),
+                spec: Some(pod(desired)),
             },
             ..DeploymentSpec::default()
         }),
@@ -104,12 +216,13 @@ fn deployment(platform: &ValidatedPlatform, edge: &Edge, fingerprint: String) ->
     }
 }
 
-fn pod(platform: &ValidatedPlatform, edge: &Edge) -> PodSpec {
+fn pod(desired: &DesiredEdge<'_>) -> PodSpec {
+    let (platform, edge) = (desired.platform, &desired.served);
     let mut volumes = vec![
         Volume {
             name: "config".to_owned(),
             config_map: Some(ConfigMapVolumeSource {
-                name: name(platform),
+                name: desired.config_name(),
                 ..ConfigMapVolumeSource::default()
             }),
             ..Volume::default()
@@ -123,8 +236,8 @@ fn pod(platform: &ValidatedPlatform, edge: &Edge) -> PodSpec {
             ..Volume::default()
         },
     ];
-    volumes.extend(certificate_volume(&edge.tls));
-    volumes.extend(platform.has_edge_cache().then(|| Volume {
+    volumes.extend(certificate_volume(&edge.tls, desired.config_name()));
+    volumes.extend(desired.has_cache().then(|| Volume {
         name: "cache".to_owned(),
         empty_dir: Some(EmptyDirVolumeSource {
             medium: None,
@@ -133,7 +246,7 @@ fn pod(platform: &ValidatedPlatform, edge: &Edge) -> PodSpec {
         ..Volume::default()
     }));
     PodSpec {
-        containers: vec![container(platform, edge)],
+        containers: vec![container(desired)],
         enable_service_links: Some(false),
         automount_service_account_token: Some(false),
         security_context: Some(pods::restricted_pod()),
@@ -144,35 +257,28 @@ fn pod(platform: &ValidatedPlatform, edge: &Edge) -> PodSpec {
     }
 }
 
-/// Volume with a folder for each Secret.
-fn certificate_volume(tls: &[EdgeTls]) -> Option<Volume> {
-    let source = |certificate: &EdgeTls| {
-        let secret = &certificate.secret_name;
-        let file = |key: &str| KeyToPath {
-            key: key.to_owned(),
-            path: format!("{secret}/{key}"),
+/// Volume with a folder for each Secret of the user. `copy`: name of the Secret with the files.
+fn certificate_volume(tls: &[EdgeTls], copy: String) -> Option<Volume> {
+    let files = tls.iter().flat_map(|certificate| {
+        certificates::KEYS.map(|key| KeyToPath {
+            key: certificates::copied_key(certificate, key),
+            path: format!("{}/{key}", certificate.secret_name),
             ..KeyToPath::default()
-        };
-        VolumeProjection {
-            secret: Some(SecretProjection {
-                name: secret.clone(),
-                items: Some(certificates::KEYS.map(file).into()),
-                ..SecretProjection::default()
-            }),
-            ..VolumeProjection::default()
-        }
-    };
+        })
+    });
     (!tls.is_empty()).then(|| Volume {
-        name: "tls".to_owned(),
-        projected: Some(ProjectedVolumeSource {
-            sources: Some(tls.iter().map(source).collect()),
-            ..ProjectedVolumeSource::default()
+        name: TLS.to_owned(),
+        secret: Some(SecretVolumeSource {
+            secret_name: Some(copy),
+            items: Some(files.collect()),
+            ..SecretVolumeSource::default()
         }),
         ..Volume::default()
     })
 }
 
-fn container(platform: &ValidatedPlatform, edge: &Edge) -> Container {
+fn container(desired: &DesiredEdge<'_>) -> Container {
+    let (platform, edge) = (desired.platform, &desired.served);
     let port = |name: &str, port| ContainerPort {
         name: Some(name.to_owned()),
         container_port: port,
@@ -192,9 +298,9 @@ fn container(platform: &ValidatedPlatform, edge: &Edge) -> Container {
     let mut mounts = vec![mount("config", CONFIG_DIR), mount("tmp", "/tmp")];
     if !edge.tls.is_empty() {
         ports.push(port("https", nginx::TLS_PORT));
-        mounts.push(mount("tls", nginx::TLS_DIR));
+        mounts.push(mount(TLS, nginx::TLS_DIR));
     }
-    if platform.has_edge_cache() {
+    if desired.has_cache() {
         mounts.push(mount("cache", nginx::CACHE_DIR));
     }
     let mut security = pods::restricted_container();

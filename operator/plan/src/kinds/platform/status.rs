@@ -1,29 +1,39 @@
 //! Status of an application: each component, and the most severe cause.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
-use orlop_crds::{
-    AppPlatformStatus, ConditionType, Reason, app_platform::ComponentStatus, edge::Edge,
-};
+use orlop_crds::{AppPlatformStatus, ConditionType, Reason, app_platform::ComponentStatus};
 
-use super::{EDGE, certificates, component, edge, jobs::Jobs, validate::ValidatedPlatform};
+use super::{
+    EDGE, component,
+    edge::{self, DesiredEdge},
+    handover::routes::Waiting,
+    jobs::Jobs,
+    rollout,
+    validate::ValidatedPlatform,
+};
 use crate::{
     Kind, ObjectName, Observed, Readiness,
     kinds::service::host,
-    kube::{
-        diagnosis::{self, Cause},
-        labels,
-    },
+    kube::diagnosis::{self, Cause},
 };
 
-/// `pending`: objects that this pass changes.
+/// Objects that lack their declared state.
+pub(super) struct Pending {
+    /// This pass changes them.
+    pub(super) written: BTreeSet<ObjectName>,
+    /// They keep their spec until the named service is ready.
+    pub(super) held: BTreeMap<ObjectName, String>,
+}
+
 pub(super) fn status(
     platform: &ValidatedPlatform,
     jobs: &Jobs<'_>,
+    edge: Option<&DesiredEdge<'_>>,
     observed: &Observed,
-    pending: &BTreeSet<ObjectName>,
+    Pending { written, held }: &Pending,
     now: Timestamp,
 ) -> AppPlatformStatus {
     let children = platform.components().into_iter();
@@ -31,16 +41,22 @@ pub(super) fn status(
     let children = children.map(|(component, kind)| {
         let name = ObjectName::new(kind, &platform.object_name(component));
         let child = observed.get(kind, &name.name);
-        component::status(component, &name, child, pending.contains(&name))
+        let held = held.get(&name);
+        let held = held.map(|awaited| format!("it keeps its old spec until '{awaited}' is ready"));
+        let applied = written
+            .contains(&name)
+            .then_some("its new spec is being applied");
+        component::status(component, &name, child, held.as_deref().or(applied))
     });
-    let edge = platform.edge.as_ref();
-    let edge = edge.map(|edge| edge_status(platform, edge, observed, pending, now));
-    let components: Vec<_> = children.chain(jobs.status(pending)).chain(edge).collect();
+    let certificates = edge.map(|edge| edge.certificates.status());
+    let edge = edge.map(|edge| edge_status(platform, edge, observed, written, now));
+    let components: Vec<_> = children.chain(jobs.status(written)).chain(edge).collect();
     let ready = components.iter().filter(|component| component.ready);
     AppPlatformStatus {
         summary: Some(format!("{}/{}", ready.count(), components.len())),
         endpoint: platform.edge.as_ref().map(|_| edge_endpoint(platform)),
         components,
+        certificates: certificates.unwrap_or_default(),
         ..AppPlatformStatus::default()
     }
 }
@@ -67,6 +83,17 @@ pub(super) fn readiness(components: &[ComponentStatus]) -> Readiness {
     match failing.saturating_sub(1) {
         0 => readiness,
         more => readiness.with_remark(&format!(" (+{more} more)")),
+    }
+}
+
+/// End of the message of an application that is not ready: the old component that still works.
+pub(super) fn remark(status: &AppPlatformStatus, edge: Option<&DesiredEdge<'_>>) -> String {
+    let waiting = edge.and_then(|edge| edge.routes.waiting.as_ref());
+    let retiring = worst(&status.components).and(status.retiring.first());
+    match (waiting, retiring) {
+        (Some(Waiting { old, new }), _) => format!("; '{old}' still gets the requests for '{new}'"),
+        (None, Some(old)) => format!("; '{}' keeps running while it is needed", old.name),
+        (None, None) => String::new(),
     }
 }
 
@@ -97,67 +124,65 @@ pub(super) fn deadline(
 
 fn edge_status(
     platform: &ValidatedPlatform,
-    edge: &Edge,
+    edge: &DesiredEdge<'_>,
     observed: &Observed,
     pending: &BTreeSet<ObjectName>,
     now: Timestamp,
 ) -> ComponentStatus {
     let name = edge::name(platform);
     // The Deployment's status does not describe what this pass writes.
-    let is_pending = [
-        Kind::ConfigMap,
-        Kind::Deployment,
-        Kind::Ingress,
-        Kind::Service,
-    ]
-    .iter()
-    .any(|kind| pending.contains(&ObjectName::new(*kind, &name)));
+    let is_pending = pending.contains(&ObjectName::new(Kind::Deployment, &name))
+        || pending.contains(&ObjectName::new(Kind::Ingress, &name))
+        || pending.contains(&ObjectName::new(Kind::Service, &name));
     let object = ObjectName::new(Kind::Deployment, &name);
     let deployment = observed.deployment(&name);
     let status = deployment.and_then(|deployment| deployment.status.as_ref());
     let is_current = status.and_then(|status| status.observed_generation)
         >= deployment.and_then(|deployment| deployment.metadata.generation);
-    let count = |count: Option<i32>| count.filter(|_| is_current).unwrap_or(0);
-    let ready = count(status.and_then(|status| status.ready_replicas));
-    let updated = count(status.and_then(|status| status.updated_replicas));
-    let replicas = edge.replicas();
-    let is_complete = deployment.is_some() && ready >= replicas && updated >= replicas;
-    let cause = if let Some(missing) = certificates::missing(edge, observed) {
-        Some(missing)
-    } else if is_complete {
-        is_pending.then(|| Cause {
-            reason: Reason::Progressing,
-            message: "its new configuration is being applied".to_owned(),
-        })
-    } else {
-        let pods: Vec<&Pod> = observed.pods.iter().filter(|pod| is_of_edge(pod)).collect();
+    let ready = status.and_then(|status| status.ready_replicas);
+    let ready = ready.filter(|_| is_current).unwrap_or(0);
+    let replicas = edge.declared.replicas();
+    let cause = |reason, message| Some(Cause { reason, message });
+    let of_pods = if !deployment.is_some_and(rollout::is_complete) {
+        let pods: Vec<&Pod> = rollout::pods(observed).collect();
         let events = observed.events_of(&object);
-        let starting = || Cause {
-            reason: Reason::Starting,
-            message: format!("{ready} of {replicas} replicas are ready"),
+        let progress = if ready < replicas {
+            format!("{ready} of {replicas} replicas are ready")
+        } else {
+            "its pods are being replaced".to_owned()
         };
-        let cause = diagnosis::diagnose(deployment, &pods, &events, now);
-        Some(cause.unwrap_or_else(starting))
+        diagnosis::diagnose(deployment, &pods, &events, now).or(cause(Reason::Starting, progress))
+    } else if let Some(Waiting { old: _, new }) = &edge.routes.waiting {
+        cause(
+            Reason::Progressing,
+            format!("a route moves to '{new}' when that is ready"),
+        )
+    } else if is_pending {
+        cause(
+            Reason::Progressing,
+            "its new configuration is being applied".to_owned(),
+        )
+    } else {
+        None
     };
+    let cause = edge.certificates.problem().or(of_pods);
     let cause = cause.map(|cause| cause.at(EDGE, &object));
+    let warning = || {
+        let Cause { reason, message } = edge.certificates.warning(now)?;
+        Some(format!("{message}; {}", reason.fix()))
+    };
     ComponentStatus {
         name: EDGE.to_owned(),
         kind: Kind::Deployment.as_str().to_owned(),
         ready: cause.is_none(),
         reason: cause.as_ref().map_or(Reason::Available, |it| it.reason),
-        message: cause.as_ref().map(ToString::to_string),
+        message: cause.as_ref().map(ToString::to_string).or_else(warning),
         cause,
         revision: None,
         replicas: Some(format!("{ready}/{replicas}")),
         endpoint: Some(edge_endpoint(platform)),
         runs: Vec::new(),
     }
-}
-
-/// The other pods of the application are those of jobs.
-fn is_of_edge(pod: &Pod) -> bool {
-    let labels = pod.metadata.labels.as_ref();
-    labels.is_some_and(|labels| labels.get(labels::NAME).is_some_and(|name| name == EDGE))
 }
 
 fn edge_endpoint(platform: &ValidatedPlatform) -> String {

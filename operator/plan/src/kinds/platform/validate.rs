@@ -61,11 +61,6 @@ impl ValidatedPlatform {
         (service.container.protocol == Some(Protocol::Tcp)).then_some(service.port)
     }
 
-    /// Whether the edge stores the responses of a route.
-    pub(crate) fn has_edge_cache(&self) -> bool {
-        routed(&self.spec).any(|it| it.is_cached_at_edge())
-    }
-
     /// Components with routes.
     pub(crate) fn routed(&self) -> Vec<Routed<'_>> {
         routed(&self.spec)

@@ -1,6 +1,6 @@
 //! Access for web pages from other origins.
 
-use std::fmt::Write as _;
+use std::{collections::BTreeSet, fmt::Write as _};
 
 use orlop_crds::edge::{Cors, Edge, Route};
 
@@ -96,7 +96,13 @@ fn origins(index: usize, cors: &Cors) -> String {
     let default = if is_any { "'*'" } else { "''" };
     // Writing to a String cannot fail.
     let _infallible = writeln!(text, "        default {default};");
-    for origin in cors.origins.iter().filter(|_| !is_any) {
+    // nginx does not start if a map has a key twice.
+    let mut listed = BTreeSet::new();
+    for origin in cors
+        .origins
+        .iter()
+        .filter(|it| !is_any && listed.insert(*it))
+    {
         let pattern = match origin.split_once("*.") {
             Some((scheme, host)) => {
                 let (scheme, host) = (escaped(scheme), escaped(host));

@@ -1,6 +1,9 @@
 //! Headers of the requests to services.
 
-use std::fmt::Write as _;
+use std::{
+    fmt::Write as _,
+    net::{IpAddr, Ipv4Addr},
+};
 
 use orlop_crds::edge::Edge;
 
@@ -37,7 +40,9 @@ const CONNECTION: [(&str, &str); 2] = [
 ];
 
 pub(super) fn directives(edge: &Edge) -> String {
-    let declared: Vec<&str> = edge.trusted_proxies.iter().map(String::as_str).collect();
+    let declared = edge.trusted_proxies.iter();
+    let declared: Vec<_> = declared.filter_map(|it| address_range(it)).collect();
+    let declared: Vec<&str> = declared.iter().map(String::as_str).collect();
     let mut text = trusted_proxies(match &declared[..] {
         [] => &PRIVATE_ADDRESSES,
         declared => declared,
@@ -129,6 +134,29 @@ const MAPS: &str = r"
         ''      $host;
     }
 ";
+
+/// An IP address or a range in CIDR notation, in a form that nginx accepts. It refuses some valid
+/// ones, such as `1:2:3:4:5:6:7::` and `255.255.255.255/32`. `None` for other texts.
+pub(in crate::kinds::platform) fn address_range(text: &str) -> Option<String> {
+    let (address, bits) = match text.split_once('/') {
+        Some((address, bits)) => (address, Some(bits.parse::<u8>().ok()?)),
+        None => (text, None),
+    };
+    let address: IpAddr = address.parse().ok()?;
+    let bits_max = if address.is_ipv4() { 32 } else { 128 };
+    let free = u8::checked_sub(bits_max, bits.unwrap_or(bits_max))?;
+    let mask = u128::MAX.checked_shl(free.into()).unwrap_or(0);
+    let first = match address {
+        IpAddr::V4(it) => {
+            Ipv4Addr::from(u32::try_from(u128::from(it.to_bits()) & mask).ok()?).into()
+        }
+        IpAddr::V6(it) => IpAddr::V6((it.to_bits() & mask).into()),
+    };
+    Some(match bits.filter(|_| free > 0) {
+        Some(bits) => format!("{first}/{bits}"),
+        None => first.to_string(),
+    })
+}
 
 fn trusted_proxies(ranges: &[&str]) -> String {
     let mut text = String::new();

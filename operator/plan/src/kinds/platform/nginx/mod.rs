@@ -22,8 +22,11 @@ use std::collections::BTreeMap;
 use orlop_crds::edge::Edge;
 
 use self::cors::CorsPolicies;
-pub(super) use self::servers::{Server, servers};
-use super::validate::ValidatedPlatform;
+pub(super) use self::{
+    headers::address_range,
+    servers::{Server, servers},
+};
+use super::validate::{Routed, ValidatedPlatform};
 
 pub(super) const PORT: i32 = 8080;
 pub(super) const TLS_PORT: i32 = 8443;
@@ -33,29 +36,48 @@ pub(super) const TLS_DIR: &str = "/etc/orlop/tls";
 /// Directory of the cached responses.
 pub(super) const CACHE_DIR: &str = "/tmp/cache";
 
+const MAIN: &str = "nginx.conf";
 /// File that each server includes. An application can have hundreds of servers.
 const DIRECT_REQUESTS: &str = "direct-requests.conf";
 
 /// The files of the configuration by their names.
-pub(super) fn files(platform: &ValidatedPlatform, edge: &Edge) -> BTreeMap<String, String> {
+pub(super) fn files(
+    platform: &ValidatedPlatform,
+    routed: &[Routed<'_>],
+    edge: &Edge,
+) -> BTreeMap<String, String> {
     BTreeMap::from([
-        ("nginx.conf".to_owned(), config(platform, edge)),
+        (MAIN.to_owned(), config(platform, routed, edge)),
         (DIRECT_REQUESTS.to_owned(), headers::for_direct_requests()),
     ])
 }
 
-fn config(platform: &ValidatedPlatform, edge: &Edge) -> String {
-    let routed = platform.routed();
-    let policies = CorsPolicies::new(&routed, edge);
+/// Whether the configuration in these files sends requests to the Service.
+pub(super) fn leads_to(
+    platform: &ValidatedPlatform,
+    files: &BTreeMap<String, String>,
+    service: &str,
+) -> bool {
+    let server = upstreams::server(platform, service, "");
+    files.get(MAIN).is_some_and(|text| text.contains(&server))
+}
+
+/// Whether the configuration in these files reads certificates.
+pub(super) fn has_certificates(files: &BTreeMap<String, String>) -> bool {
+    files.get(MAIN).is_some_and(|text| text.contains(TLS_DIR))
+}
+
+fn config(platform: &ValidatedPlatform, routed: &[Routed<'_>], edge: &Edge) -> String {
+    let policies = CorsPolicies::new(routed, edge);
     let mut text = HEAD.to_owned();
     text += &log::directives(&platform.name, edge);
     text += &headers::directives(edge);
     text += &policies.maps();
-    text += &cdn::directives(&routed);
+    text += &cdn::directives(routed);
     text += "\n";
-    text += &upstreams::upstreams(platform, &routed);
+    text += &upstreams::upstreams(platform, routed);
     text += &health();
-    for server in servers(&routed, &edge.tls) {
+    for server in servers(routed, &edge.tls) {
         text += &server.block(&policies);
     }
     text + "}\n"

@@ -13,8 +13,13 @@ use super::{
 };
 use crate::kinds::platform::validate::Routed;
 
-/// Locations of a route, and of the same route below the preview path.
-pub(super) fn locations(routed: &Routed<'_>, route: &Route, policies: &CorsPolicies<'_>) -> String {
+/// Locations of a route, and of the same route below `preview_path`.
+pub(super) fn locations(
+    routed: &Routed<'_>,
+    route: &Route,
+    preview_path: Option<&str>,
+    policies: &CorsPolicies<'_>,
+) -> String {
     let mut settings = settings(routed, route);
     let cors = policies.directives(route);
     let mut of_preview = settings.clone();
@@ -27,7 +32,7 @@ pub(super) fn locations(routed: &Routed<'_>, route: &Route, policies: &CorsPolic
     let path = route.path.trim_end_matches('/');
     let to = |upstream: &str| vec![pass(route, upstream)];
     let mut text = matching(path, &settings, |_| to(&upstream(routed, route.protocol())));
-    if let Some(below) = routed.preview_path() {
+    if let Some(below) = preview_path {
         let upstream = preview_upstream(routed.name);
         text += &matching(&format!("{below}{path}"), &of_preview, |is_below| {
             preview(route, &upstream, below, is_below)

@@ -63,7 +63,7 @@ impl<'a> Server<'a> {
     }
 
     fn is_same(&self, other: &Self) -> bool {
-        let id = |it: &HostRoute<'a>| (it.component.name, it.route.name.as_str());
+        let id = |it: &HostRoute<'a>| (it.component.name, it.route);
         let (routes, others) = (self.routes.iter().map(id), other.routes.iter().map(id));
         self.certificate == other.certificate && routes.eq(others)
     }
@@ -94,10 +94,19 @@ impl<'a> Server<'a> {
             directives.push(NO_PREVIEW.to_owned());
         }
         let directives = lines("        ", directives);
-        let routes = self.routes.iter();
-        let routes: String = routes
-            .map(|HostRoute { component, route }| locations(component, route, policies))
+        // nginx does not start with a location twice. Validation compares only the paths of one host,
+        // but a server also has the routes without a host.
+        let mut paths: BTreeSet<_> = self
+            .routes
+            .iter()
+            .map(|it| path(it.route).to_owned())
             .collect();
+        let routes = self.routes.iter().map(|HostRoute { component, route }| {
+            let is_free = |below: &&str| paths.insert(format!("{below}{}", path(route)));
+            let preview_path = component.preview_path().filter(is_free);
+            locations(component, route, preview_path, policies)
+        });
+        let routes: String = routes.collect();
         format!("\n    server {{\n{directives}{routes}    }}\n")
     }
 }

@@ -142,7 +142,7 @@ fn group(name: &str, servers: &str, is_reused: bool) -> String {
     text + "    }\n"
 }
 
-fn server(platform: &ValidatedPlatform, service: &str, how: &str) -> String {
+pub(super) fn server(platform: &ValidatedPlatform, service: &str, how: &str) -> String {
     let host = host(service, &platform.namespace, &platform.cluster_domain);
     format!("        server {host}:{SERVICE_PORT} resolve max_fails=0{how};\n")
 }

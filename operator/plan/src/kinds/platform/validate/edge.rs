@@ -1,7 +1,5 @@
 //! Validation of the settings that become a part of the edge's configuration.
 
-use std::net::IpAddr;
-
 use orlop_crds::{
     edge::{Cors, Edge, EdgeTls, Route},
     release::PreviewHeader,
@@ -34,7 +32,7 @@ pub(super) fn validate(routed: &[Routed<'_>], edge: &Edge) -> Result<(), Invalid
     }
     origins("edge.cors", edge.cors.as_ref())?;
     for range in &edge.trusted_proxies {
-        if !is_range(range) {
+        if nginx::address_range(range).is_none() {
             let message = format!("must be IP addresses or ranges of them, but one is '{range}'");
             return Err(invalid("edge.trustedProxies", &message));
         }
@@ -86,20 +84,6 @@ fn plain<'a>(field: &str, mut texts: impl Iterator<Item = &'a str>) -> Result<()
     })
 }
 
-/// Whether it is an IP address, or a range in CIDR notation.
-fn is_range(text: &str) -> bool {
-    let (address, bits) = match text.split_once('/') {
-        Some((address, bits)) => (address, Some(bits)),
-        None => (text, None),
-    };
-    let bits_max = match address.parse() {
-        Ok(IpAddr::V4(_)) => 32,
-        Ok(IpAddr::V6(_)) => 128,
-        Err(_) => return false,
-    };
-    bits.is_none_or(|bits| bits.parse::<u8>().is_ok_and(|bits| bits <= bits_max))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -107,10 +91,14 @@ mod tests {
     #[test]
     fn address_ranges_are_recognized() {
         for range in ["10.0.0.0/8", "192.0.2.1", "2001:db8::/32", "::1"] {
-            assert!(is_range(range), "{range}");
+            assert_eq!(
+                nginx::address_range(range).as_deref(),
+                Some(range),
+                "{range}"
+            );
         }
         for other in ["10.0.0.0/33", "300.0.0.1", "10.0.0.0/", "example.com", ""] {
-            assert!(!is_range(other), "{other}");
+            assert_eq!(nginx::address_range(other), None, "{other}");
         }
     }
 
