@@ -93,6 +93,21 @@
       The edge of {{ $labels.application }} in namespace {{ $labels.namespace }} answers
       {{ printf "%.1f" $value }} requests per second for {{ $labels.route }} with 502 or 504.
 
+- alert: OrlopCertificateExpiring
+  expr: |-
+    max by (namespace, application, secret) (
+      orlop_status_certificate_expiry_time_seconds{${operator}, ${watched}}
+    ) and max by (namespace, application, secret) (
+      orlop_status_certificate_renewal_time_seconds{${operator}, ${watched}}
+    ) < time()
+  for: ${forSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: A certificate of the edge has not been renewed.
+    description: >-
+      The certificate that {{ $labels.application }} in namespace {{ $labels.namespace }} has from
+      the Secret {{ $labels.secret }} is valid until {{ $value | humanizeTimestamp }}.
+
 - alert: OrlopApiErrors
   expr: |-
     100 * sum by (namespace, application, component) (

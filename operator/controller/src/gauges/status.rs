@@ -3,8 +3,8 @@
 use std::fmt;
 
 use orlop_crds::{
-    AppService, CacheTier, CommonStatus as _, ConditionType, WorkerPool, cache_tier::CacheRole,
-    release::ReleaseRecord,
+    AppPlatform, AppService, CacheTier, CommonStatus as _, ConditionType, WorkerPool,
+    cache_tier::CacheRole, release::ReleaseRecord,
 };
 use orlop_plan::{Kind, labels};
 use prometheus_client::encoding::DescriptorEncoder;
@@ -24,6 +24,8 @@ pub(super) struct StatusGauges {
     release_start: Samples,
     held: Samples,
     cache_nodes: Samples,
+    certificate_expiry: Samples,
+    certificate_renewal: Samples,
 }
 
 impl StatusGauges {
@@ -50,6 +52,9 @@ impl StatusGauges {
         for cache in informers.store::<CacheTier>().all() {
             gauges.add_nodes(&cache);
         }
+        for platform in informers.store::<AppPlatform>().all() {
+            gauges.add_certificates(&platform);
+        }
         gauges
     }
 
@@ -62,6 +67,8 @@ impl StatusGauges {
             release_start,
             held,
             cache_nodes,
+            certificate_expiry,
+            certificate_renewal,
         } = self;
         let families = [
             ("orlop_status_ready", "1 if the object is ready", ready),
@@ -94,6 +101,16 @@ impl StatusGauges {
                 "orlop_status_cache_node_ready",
                 "1 if the node answers as a member of its cluster",
                 cache_nodes,
+            ),
+            (
+                "orlop_status_certificate_expiry_time_seconds",
+                "Unix time at which a certificate of the edge expires",
+                certificate_expiry,
+            ),
+            (
+                "orlop_status_certificate_renewal_time_seconds",
+                "Unix time by which a certificate of the edge should be renewed",
+                certificate_renewal,
             ),
         ];
         families
@@ -136,6 +153,16 @@ impl StatusGauges {
         let sample = |count: Option<i32>| (labels_of(object, []), count.unwrap_or(0).into());
         self.replicas.push(sample(all));
         self.ready_replicas.push(sample(ready));
+    }
+
+    fn add_certificates(&mut self, platform: &AppPlatform) {
+        for certificate in platform.status.iter().flat_map(|it| &it.certificates) {
+            let labels = labels_of(platform, [("secret", certificate.secret_name.clone())]);
+            let (expiry, renewal) = (certificate.expires_at.0, certificate.renew_by.0);
+            self.certificate_expiry
+                .push((labels.clone(), expiry.as_second()));
+            self.certificate_renewal.push((labels, renewal.as_second()));
+        }
     }
 
     fn add_nodes(&mut self, cache: &CacheTier) {
@@ -183,7 +210,6 @@ pub(crate) fn labels_of<K: Primary, const N: usize>(
 mod tests {
     use std::sync::Arc;
 
-    use orlop_crds::AppPlatform;
     use prometheus_client::{encoding::text, registry::Registry};
     use serde_json::{Value, json};
 
@@ -241,6 +267,25 @@ mod tests {
             format!(r#"release_held{{{web},reason="CheckFailed"}} 1"#),
         ];
         assert_eq!(lines::<AppService>(service), expected);
+    }
+
+    #[test]
+    fn a_certificate_has_its_end_and_the_time_for_its_renewal() {
+        let certificate = json!({
+            "secretName": "shop-tls",
+            "expiresAt": "1970-01-01T00:02:00Z", "renewBy": "1970-01-01T00:01:00Z",
+        });
+        let platform = json!({
+            "metadata": {"namespace": "bay", "name": "shop"},
+            "spec": {},
+            "status": {"certificates": [certificate]},
+        });
+        let labels = r#"namespace="bay",application="shop",component="",kind="AppPlatform",name="shop",secret="shop-tls""#;
+        let expected = [
+            format!("certificate_expiry_time_seconds{{{labels}}} 120"),
+            format!("certificate_renewal_time_seconds{{{labels}}} 60"),
+        ];
+        assert_eq!(lines::<AppPlatform>(platform)[1..], expected);
     }
 
     #[test]
