@@ -2,7 +2,7 @@
 
 use std::ffi::{OsStr, OsString};
 
-use lexopt::{Arg, Error, Parser, ValueExt as _};
+use lexopt::{Error, Parser, ValueExt as _};
 
 use crate::progress::print_result;
 

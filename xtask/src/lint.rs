@@ -44,7 +44,9 @@ fn run() -> anyhow::Result<()> {
     stages.run("gofmt", || gofmt(&root));
     stages.run("clippy", || {
         let scope = ["clippy", "--locked", "--workspace", "--all-targets"];
-        run_cargo(&root, &[&scope[..], &["--", "-D", "warnings"]].concat())
+        // A finding in one crate does not hide those in the others.
+        let options = ["--keep-going", "--", "-D", "warnings"];
+        run_cargo(&root, &[scope, options].concat())
     });
     stages.finish()
 }
