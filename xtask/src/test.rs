@@ -13,6 +13,7 @@ mod services;
 
 use std::path::Path;
 use std::thread;
+use std::time::Duration;
 
 use anyhow::bail;
 use lexopt::{Arg, Error, Parser};
@@ -35,6 +36,8 @@ use crate::{delivery, go, images, soak, up, workspace};
 
 /// Most stories that run side by side. Fewer run on a busy machine.
 pub(crate) const AT_ONCE: usize = 8;
+/// For a program whose tests only compute. It may get no processor time until the live tests have ended.
+const COMPUTING_LIMIT: Duration = Duration::from_mins(40);
 
 pub(crate) const VERB: Verb = Verb {
     name: "test",
@@ -158,7 +161,30 @@ impl Run<'_> {
             return;
         }
         let unit_tests = self.unit_tests().into_iter().filter(|_| has_unit_tests);
-        let (computing, with_timers) = unit_tests.partition(only_computes);
+        let (mut computing, with_timers): (Vec<_>, _) = unit_tests.partition(only_computes);
+        for job in &mut computing {
+            job.limit = COMPUTING_LIMIT;
+        }
+        thread::scope(|scope| {
+            // The live tests often wait. One program at a time, because each runnable thread makes the
+            // machine look busier, and stories then start later.
+            let computing = scope.spawn(|| self.pool.run_with(Priority::Lowest, computing, 1));
+            self.live_tests(with_timers, stages, report);
+            report.tests(stages, "rest of the tests that only compute", || {
+                let outcomes = computing.join();
+                outcomes.unwrap_or_else(|_| bail!("a thread has panicked"))
+            });
+        });
+        report.repeat(stages, &self.pool, Priority::Shared);
+        if report.outcomes().is_empty() {
+            report.step(stages, "selection", || -> anyhow::Result<()> {
+                bail!("no test has a name that contains {:?}", self.only)
+            });
+        }
+    }
+
+    /// The tests with data services and the unit tests with timers run beside the stories.
+    fn live_tests(&self, with_timers: Vec<Job>, stages: &mut Stages, report: &mut Report) {
         let live = |needs, at_once| self.pool.run(with_kubeconfig(self.jobs(needs)?), at_once);
         report.groups(stages, "tests side by side", || {
             beside(
@@ -172,23 +198,7 @@ impl Run<'_> {
                 },
             )
         });
-        // The live tests mostly wait.
-        report.groups(
-            stages,
-            "tests one by one, and tests that only compute",
-            || {
-                beside(
-                    || live(Needs::WholeCluster, 1),
-                    || vec![self.pool.run_with(Priority::Lowest, computing, cores())],
-                )
-            },
-        );
-        report.repeat(stages, &self.pool, Priority::Shared);
-        if report.outcomes().is_empty() {
-            report.step(stages, "selection", || -> anyhow::Result<()> {
-                bail!("no test has a name that contains {:?}", self.only)
-            });
-        }
+        report.tests(stages, "tests one by one", || live(Needs::WholeCluster, 1));
     }
 
     /// The longest first.
