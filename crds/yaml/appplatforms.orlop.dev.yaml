@@ -452,7 +452,7 @@ spec:
                         keepOld:
                           description: |-
                             Time for which the previous revision keeps running after the drain, so that `undo` does not
-                            have to start it. Default: 1m.
+                            have to start it. Default: 1m, and always 0s with a volume for one writer.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
@@ -511,8 +511,8 @@ spec:
                             rule: has(self.image) || has(self.command) || has(self.args)
                         preview:
                           description: |-
-                            Access to the new revision before it is promoted. Default: all replicas, without access
-                            through the edge.
+                            Access to the new revision before it is promoted. Not allowed with a volume for one writer.
+                            Default: all replicas, without access through the edge.
                           properties:
                             header:
                               description: |-
@@ -3414,7 +3414,7 @@ spec:
                   keepOld:
                     description: |-
                       Time for which the previous revision keeps running after the drain, so that `undo` does not
-                      have to start it. Default: 1m.
+                      have to start it. Default: 1m, and always 0s with a volume for one writer.
                     maxLength: 32
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
@@ -3423,8 +3423,8 @@ spec:
                       rule: duration(self) >= duration('0s') && duration(self) <= duration('24h')
                   preview:
                     description: |-
-                      Access to the new revision before it is promoted. Default: all replicas, without access
-                      through the edge.
+                      Access to the new revision before it is promoted. Not allowed with a volume for one writer.
+                      Default: all replicas, without access through the edge.
                     properties:
                       header:
                         description: |-
@@ -4401,7 +4401,7 @@ spec:
                         keepOld:
                           description: |-
                             Time for which the previous revision keeps running after the drain, so that `undo` does not
-                            have to start it. Default: 1m.
+                            have to start it. Default: 1m, and always 0s with a volume for one writer.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
@@ -4460,8 +4460,8 @@ spec:
                             rule: has(self.image) || has(self.command) || has(self.args)
                         preview:
                           description: |-
-                            Access to the new revision before it is promoted. Default: all replicas, without access
-                            through the edge.
+                            Access to the new revision before it is promoted. Not allowed with a volume for one writer.
+                            Default: all replicas, without access through the edge.
                           properties:
                             header:
                               description: |-
@@ -5785,7 +5785,8 @@ spec:
                         mode:
                           description: |-
                             `Handover`: the previous workers take no more jobs when the new ones are ready. `Overlap`:
-                            both take jobs until the new revision is promoted. Default: `Handover`.
+                            both take jobs until the new revision is promoted, which needs volumes with `ReadWriteMany`.
+                            Default: `Handover`.
                           enum:
                           - Handover
                           - Overlap

@@ -1349,7 +1349,7 @@ spec:
                   keepOld:
                     description: |-
                       Time for which the previous revision keeps running after the drain, so that `undo` does not
-                      have to start it. Default: 1m.
+                      have to start it. Default: 1m, and always 0s with a volume for one writer.
                     maxLength: 32
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
@@ -1408,8 +1408,8 @@ spec:
                       rule: has(self.image) || has(self.command) || has(self.args)
                   preview:
                     description: |-
-                      Access to the new revision before it is promoted. Default: all replicas, without access
-                      through the edge.
+                      Access to the new revision before it is promoted. Not allowed with a volume for one writer.
+                      Default: all replicas, without access through the edge.
                     properties:
                       header:
                         description: |-
@@ -2309,6 +2309,24 @@ spec:
                   message:
                     description: Reason as a sentence.
                     type: string
+                  origin:
+                    description: >-
+                      Revisions at the time of `undo` or `abort`. Absent until a ConfigMap or Secret
+                      changes.
+                    properties:
+                      failed:
+                        description: Revision with changed values whose release has failed. It is not tried again.
+                        type: string
+                      instead:
+                        description: Revision to which the user returned.
+                        type: string
+                      revision:
+                        description: Revision that the user took back.
+                        type: string
+                    required:
+                    - instead
+                    - revision
+                    type: object
                   reason:
                     description: Machine-readable reason.
                     enum:
@@ -2318,6 +2336,7 @@ spec:
                     - MigrationFailed
                     - CheckFailed
                     - Died
+                    - Unreachable
                     type: string
                   revision:
                     description: Declared revision.
@@ -2485,6 +2504,11 @@ spec:
                 type: object
               summary:
                 description: Number of ready parts and of all parts, for example `3/3`.
+                type: string
+              unverifiedRevision:
+                description: |-
+                  Revision that got the requests although the operator could not connect to it, usually because
+                  of a NetworkPolicy. Absent if the last switch was verified by connections.
                 type: string
             type: object
         required:

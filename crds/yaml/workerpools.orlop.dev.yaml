@@ -538,7 +538,8 @@ spec:
                   mode:
                     description: |-
                       `Handover`: the previous workers take no more jobs when the new ones are ready. `Overlap`:
-                      both take jobs until the new revision is promoted. Default: `Handover`.
+                      both take jobs until the new revision is promoted, which needs volumes with `ReadWriteMany`.
+                      Default: `Handover`.
                     enum:
                     - Handover
                     - Overlap
@@ -1329,6 +1330,24 @@ spec:
                   message:
                     description: Reason as a sentence.
                     type: string
+                  origin:
+                    description: >-
+                      Revisions at the time of `undo` or `abort`. Absent until a ConfigMap or Secret
+                      changes.
+                    properties:
+                      failed:
+                        description: Revision with changed values whose release has failed. It is not tried again.
+                        type: string
+                      instead:
+                        description: Revision to which the user returned.
+                        type: string
+                      revision:
+                        description: Revision that the user took back.
+                        type: string
+                    required:
+                    - instead
+                    - revision
+                    type: object
                   reason:
                     description: Machine-readable reason.
                     enum:
@@ -1338,6 +1357,7 @@ spec:
                     - MigrationFailed
                     - CheckFailed
                     - Died
+                    - Unreachable
                     type: string
                   revision:
                     description: Declared revision.
@@ -1574,6 +1594,11 @@ spec:
                 type: object
               summary:
                 description: Number of ready parts and of all parts, for example `3/3`.
+                type: string
+              unverifiedRevision:
+                description: |-
+                  Revision that got the requests although the operator could not connect to it, usually because
+                  of a NetworkPolicy. Absent if the last switch was verified by connections.
                 type: string
             type: object
         required:
