@@ -1,4 +1,7 @@
 //! Settings of pods and containers, which several kinds share.
+//!
+//! The definition of AppPlatform repeats these types up to 30 times, and its size is limited. So the
+//! descriptions are short, and the entries of a list have none beside that of the list.
 
 mod env;
 mod extensions;
@@ -12,16 +15,15 @@ use serde::{Deserialize, Serialize};
 use crate::{Quantity, release::Release, rules};
 
 pub use env::{EnvFrom, EnvVar, FieldReference, KeyReference, ResourceField, ResourceReference};
-pub use extensions::{FurtherContainer, PodExtensions};
+pub use extensions::{FurtherContainer, PodExtensions, SidecarProbes};
 pub use volume::{AccessMode, Claim, FileSource, Mount, Scratch, Volume};
 
 /// Environment, identity and scheduling of a program. Services, APIs, workers and jobs share them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ProgramOptions {
-    /// Environment variables. They override those of `envFrom` and `uses`. A change of a referenced
-    /// Secret or ConfigMap is released as a new revision. Jobs use it in their next run. Default:
-    /// none.
+    /// Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
+    /// ConfigMap is released as a new revision. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
         length(max = 128),
@@ -119,6 +121,7 @@ pub enum Protocol {
 /// TCP port of a container.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(description = "")]
 pub struct Port {
     /// Name of the port, unique in the service.
     #[schemars(length(min = 1, max = 15), regex(pattern = rules::LABEL))]
@@ -182,7 +185,7 @@ impl CpuScale {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PodOptions {
-    /// Secrets with the credentials of private registries. Default: none.
+    /// Secrets for private registries. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
         length(max = 8),
@@ -190,12 +193,12 @@ pub struct PodOptions {
     )]
     pub image_pull_secrets: Vec<LocalReference>,
 
-    /// Taints that the pods tolerate. Default: none.
+    /// Tolerated taints. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16), extend("x-kubernetes-list-type" = "atomic"))]
     pub tolerations: Vec<Toleration>,
 
-    /// Labels that a node must have to run the pods. Default: none.
+    /// Labels that the node must have. Default: none.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 16, "x-kubernetes-validations" = rules::label_keys()))]
     pub node_selector: BTreeMap<String, NodeLabelValue>,
@@ -204,6 +207,7 @@ pub struct PodOptions {
 /// Reference to an object in the same namespace.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(description = "")]
 pub struct LocalReference {
     /// Name of the object.
     #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
@@ -224,11 +228,10 @@ pub struct LocalReference {
     }
 ]))]
 pub struct Resources {
-    /// CPU and memory that the node reserves. Default: the same as `limits`.
+    /// Amounts that the node reserves. Default: `limits`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requests: Option<Amounts>,
-    /// Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-    /// memory limit. Default: none.
+    /// Above them, the container is throttled (CPU) or killed (memory). Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limits: Option<Amounts>,
 }
@@ -237,10 +240,10 @@ pub struct Resources {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Amounts {
-    /// CPU cores, for example `2` or `500m`. Default: none, or the limit for a request.
+    /// Cores, such as `500m`. Default: unset.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cpu: Option<Quantity>,
-    /// Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request.
+    /// Bytes, such as `128Mi`. Default: unset.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub memory: Option<Quantity>,
 }
@@ -270,30 +273,28 @@ pub struct Probes {
     "message": "exactly one of `httpGet`, `tcpSocket`, `exec` must be set"
 }]))]
 pub struct Probe {
-    /// Succeeds if the answer has a status from 200 to 399. Exactly one of `httpGet`, `tcpSocket`
-    /// and `exec` must be set.
+    /// Succeeds with a status from 200 to 399.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub http_get: Option<HttpGet>,
-    /// Succeeds if the port accepts a connection.
+    /// Succeeds with a connection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tcp_socket: Option<TcpSocket>,
-    /// Succeeds if the command exits with code 0.
+    /// Succeeds with exit code 0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub exec: Option<Exec>,
-    /// Seconds from the start of the container to the first probe. Default: 0.
+    /// Delay of the first probe. Default: 0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 3600))]
     pub initial_delay_seconds: Option<i32>,
-    /// Seconds between two probes. Default: 2.
+    /// Time between probes. Default: 2.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 3600))]
     pub period_seconds: Option<i32>,
-    /// Seconds to wait for a result. Default: 2.
+    /// Time limit. Default: 2.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 3600))]
     pub timeout_seconds: Option<i32>,
-    /// Number of failures in a row after which the probe has failed. Default: 3, but 10 minutes of
-    /// failures for `startup`.
+    /// Failures in a row until it fails. Default: 3, or 10 minutes for `startup`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1000))]
     pub failure_threshold: Option<i32>,
@@ -303,10 +304,10 @@ pub struct Probe {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct HttpGet {
-    /// Absolute path of the request, with an optional query.
+    /// Path with an optional query.
     #[schemars(length(min = 1, max = 256), regex(pattern = rules::REQUEST_TARGET))]
     pub path: String,
-    /// Port of the container. Default: the `port` of the service.
+    /// Port. Default: `port` of the service.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 65535))]
     pub port: Option<i32>,
@@ -316,7 +317,7 @@ pub struct HttpGet {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TcpSocket {
-    /// Port of the container. Default: the `port` of the service.
+    /// Port. Default: `port` of the service.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 65535))]
     pub port: Option<i32>,
@@ -326,7 +327,7 @@ pub struct TcpSocket {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Exec {
-    /// Program and its arguments. They are not run by a shell.
+    /// Program and arguments, without a shell.
     #[schemars(length(min = 1, max = 64), inner(length(max = 4096)))]
     pub command: Vec<String>,
 }
@@ -348,22 +349,23 @@ pub struct Exec {
         "message": "`effect` must be 'NoExecute' when `tolerationSeconds` is set"
     }
 ]))]
+#[schemars(description = "")]
 pub struct Toleration {
-    /// Key of the taint. Default: all taints.
+    /// Key of the taint. Default: all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 317), regex(pattern = rules::QUALIFIED_NAME))]
     pub key: Option<String>,
-    /// `Equal`: the taint has this `value`. `Exists`: it has any value. Default: `Equal`.
+    /// `Exists` matches any value. Default: `Equal`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub operator: Option<TolerationOperator>,
     /// Value of the taint. Default: empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63), regex(pattern = rules::LABEL_VALUE))]
     pub value: Option<String>,
-    /// Effect of the taint. Default: all effects.
+    /// Effect of the taint. Default: all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub effect: Option<TaintEffect>,
-    /// Seconds for which a pod stays on a node with a `NoExecute` taint. Default: no limit.
+    /// Time until a `NoExecute` taint evicts the pod. Default: no limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 86400))]
     pub toleration_seconds: Option<i64>,
@@ -407,7 +409,7 @@ impl TaintEffect {
     }
 }
 
-/// Value of the label.
+/// Label value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(transparent)]
 #[schemars(inline)]

@@ -63,25 +63,21 @@ spec:
                   rule: duration(self) >= duration('1s') && duration(self) <= duration('10m')
               env:
                 description: |-
-                  Environment variables. They override those of `envFrom` and `uses`. A change of a referenced
-                  Secret or ConfigMap is released as a new revision. Jobs use it in their next run. Default:
-                  none.
+                  Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
+                  ConfigMap is released as a new revision. Default: none.
                 items:
-                  description: |-
-                    Environment variable with exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`
-                    and `resourceFieldRef`.
                   properties:
                     configMapKeyRef:
-                      description: Key of a ConfigMap in the same namespace.
+                      description: Key of a ConfigMap.
                       properties:
                         key:
-                          description: Key in the Secret or ConfigMap.
+                          description: Key in its data.
                           maxLength: 253
                           minLength: 1
                           pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                           type: string
                         name:
-                          description: Name of the Secret or ConfigMap.
+                          description: Name of the object.
                           maxLength: 253
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -94,7 +90,7 @@ spec:
                       description: Field of the pod.
                       properties:
                         fieldPath:
-                          description: Path of the field, for example `metadata.name` or `status.podIP`.
+                          description: Path, such as `status.podIP`.
                           maxLength: 400
                           minLength: 12
                           pattern: >-
@@ -104,24 +100,22 @@ spec:
                       - fieldPath
                       type: object
                     name:
-                      description: Name of the variable.
+                      description: Variable name.
                       maxLength: 128
                       minLength: 1
                       pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                       type: string
                     resourceFieldRef:
-                      description: Request or limit of the container.
+                      description: Own request or limit.
                       properties:
                         divisor:
-                          description: "Unit of the value, which is rounded up. Default: 1."
+                          description: "Unit; the value is rounded up. Default: 1."
                           maxLength: 20
                           minimum: 0.0
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                           x-kubernetes-int-or-string: true
                         resource:
-                          description: |-
-                            Request or limit. If the container has none, the value is the amount that the node can
-                            allocate.
+                          description: Without such a limit, the value is the node's amount.
                           enum:
                           - limits.cpu
                           - limits.memory
@@ -132,16 +126,16 @@ spec:
                       - resource
                       type: object
                     secretKeyRef:
-                      description: Key of a Secret in the same namespace.
+                      description: Key of a Secret.
                       properties:
                         key:
-                          description: Key in the Secret or ConfigMap.
+                          description: Key in its data.
                           maxLength: 253
                           minLength: 1
                           pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                           type: string
                         name:
-                          description: Name of the Secret or ConfigMap.
+                          description: Name of the object.
                           maxLength: 253
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -152,8 +146,8 @@ spec:
                       type: object
                     value:
                       description: |-
-                        Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-                        Exactly one of `value` and the references must be set.
+                        Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+                        references must be set.
                       maxLength: 32768
                       type: string
                   required:
@@ -174,7 +168,6 @@ spec:
                   Secrets and ConfigMaps whose keys become environment variables. Later entries override
                   earlier ones. Default: none.
                 items:
-                  description: "Secret or ConfigMap: exactly one of `secretRef` and `configMapRef`."
                   properties:
                     configMapRef:
                       description: ConfigMap in the same namespace.
@@ -259,9 +252,8 @@ spec:
                 pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                 type: string
               imagePullSecrets:
-                description: "Secrets with the credentials of private registries. Default: none."
+                description: "Secrets for private registries. Default: none."
                 items:
-                  description: Reference to an object in the same namespace.
                   properties:
                     name:
                       description: Name of the object.
@@ -279,10 +271,9 @@ spec:
                 x-kubernetes-list-type: map
               initContainers:
                 description: |-
-                  Containers that must succeed one after another before the main container starts. Default:
-                  none.
+                  Containers that must succeed one after another before the main container starts. They have
+                  the variables and files of `uses`. Default: none.
                 items:
-                  description: Sidecar or init container. It has the variables and files of `uses`.
                   properties:
                     args:
                       description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -301,21 +292,18 @@ spec:
                     env:
                       description: "Environment variables. Default: none."
                       items:
-                        description: |-
-                          Environment variable with exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`
-                          and `resourceFieldRef`.
                         properties:
                           configMapKeyRef:
-                            description: Key of a ConfigMap in the same namespace.
+                            description: Key of a ConfigMap.
                             properties:
                               key:
-                                description: Key in the Secret or ConfigMap.
+                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the Secret or ConfigMap.
+                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -328,7 +316,7 @@ spec:
                             description: Field of the pod.
                             properties:
                               fieldPath:
-                                description: Path of the field, for example `metadata.name` or `status.podIP`.
+                                description: Path, such as `status.podIP`.
                                 maxLength: 400
                                 minLength: 12
                                 pattern: >-
@@ -338,24 +326,22 @@ spec:
                             - fieldPath
                             type: object
                           name:
-                            description: Name of the variable.
+                            description: Variable name.
                             maxLength: 128
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           resourceFieldRef:
-                            description: Request or limit of the container.
+                            description: Own request or limit.
                             properties:
                               divisor:
-                                description: "Unit of the value, which is rounded up. Default: 1."
+                                description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                               resource:
-                                description: |-
-                                  Request or limit. If the container has none, the value is the amount that the node can
-                                  allocate.
+                                description: Without such a limit, the value is the node's amount.
                                 enum:
                                 - limits.cpu
                                 - limits.memory
@@ -366,16 +352,16 @@ spec:
                             - resource
                             type: object
                           secretKeyRef:
-                            description: Key of a Secret in the same namespace.
+                            description: Key of a Secret.
                             properties:
                               key:
-                                description: Key in the Secret or ConfigMap.
+                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the Secret or ConfigMap.
+                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -386,8 +372,8 @@ spec:
                             type: object
                           value:
                             description: |-
-                              Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-                              Exactly one of `value` and the references must be set.
+                              Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+                              references must be set.
                             maxLength: 32768
                             type: string
                         required:
@@ -410,9 +396,8 @@ spec:
                       pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                       type: string
                     mounts:
-                      description: "Volumes of the pod in this container. Default: none."
+                      description: "Volumes in this container. Default: none."
                       items:
-                        description: Volume in a sidecar or an init container.
                         properties:
                           path:
                             description: Absolute path in the container.
@@ -445,34 +430,32 @@ spec:
                       description: "CPU and memory. Default: none."
                       properties:
                         limits:
-                          description: |-
-                            Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                            memory limit. Default: none.
+                          description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                           properties:
                             cpu:
-                              description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
-                          description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                          description: "Amounts that the node reserves. Default: `limits`."
                           properties:
                             cpu:
-                              description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -495,11 +478,11 @@ spec:
                 x-kubernetes-list-type: map
               nodeSelector:
                 additionalProperties:
-                  description: Value of the label.
+                  description: Label value.
                   maxLength: 63
                   pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                   type: string
-                description: "Labels that a node must have to run the pods. Default: none."
+                description: "Labels that the node must have. Default: none."
                 maxProperties: 16
                 type: object
                 x-kubernetes-validations:
@@ -584,34 +567,32 @@ spec:
                   128Mi memory.
                 properties:
                   limits:
-                    description: |-
-                      Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                      memory limit. Default: none.
+                    description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                     properties:
                       cpu:
-                        description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                        description: "Cores, such as `500m`. Default: unset."
                         maxLength: 20
                         minimum: 0.0
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                         x-kubernetes-int-or-string: true
                       memory:
-                        description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                        description: "Bytes, such as `128Mi`. Default: unset."
                         maxLength: 20
                         minimum: 0.0
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                         x-kubernetes-int-or-string: true
                     type: object
                   requests:
-                    description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                    description: "Amounts that the node reserves. Default: `limits`."
                     properties:
                       cpu:
-                        description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                        description: "Cores, such as `500m`. Default: unset."
                         maxLength: 20
                         minimum: 0.0
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                         x-kubernetes-int-or-string: true
                       memory:
-                        description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                        description: "Bytes, such as `128Mi`. Default: unset."
                         maxLength: 20
                         minimum: 0.0
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -678,10 +659,9 @@ spec:
                 type: string
               sidecars:
                 description: |-
-                  Containers that run beside the main container. They start before the init containers.
-                  Default: none.
+                  Containers that run beside the main container. They start before the init containers, and
+                  have the variables and files of `uses`. Default: none.
                 items:
-                  description: Sidecar or init container. It has the variables and files of `uses`.
                   properties:
                     args:
                       description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -700,21 +680,18 @@ spec:
                     env:
                       description: "Environment variables. Default: none."
                       items:
-                        description: |-
-                          Environment variable with exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`
-                          and `resourceFieldRef`.
                         properties:
                           configMapKeyRef:
-                            description: Key of a ConfigMap in the same namespace.
+                            description: Key of a ConfigMap.
                             properties:
                               key:
-                                description: Key in the Secret or ConfigMap.
+                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the Secret or ConfigMap.
+                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -727,7 +704,7 @@ spec:
                             description: Field of the pod.
                             properties:
                               fieldPath:
-                                description: Path of the field, for example `metadata.name` or `status.podIP`.
+                                description: Path, such as `status.podIP`.
                                 maxLength: 400
                                 minLength: 12
                                 pattern: >-
@@ -737,24 +714,22 @@ spec:
                             - fieldPath
                             type: object
                           name:
-                            description: Name of the variable.
+                            description: Variable name.
                             maxLength: 128
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           resourceFieldRef:
-                            description: Request or limit of the container.
+                            description: Own request or limit.
                             properties:
                               divisor:
-                                description: "Unit of the value, which is rounded up. Default: 1."
+                                description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                               resource:
-                                description: |-
-                                  Request or limit. If the container has none, the value is the amount that the node can
-                                  allocate.
+                                description: Without such a limit, the value is the node's amount.
                                 enum:
                                 - limits.cpu
                                 - limits.memory
@@ -765,16 +740,16 @@ spec:
                             - resource
                             type: object
                           secretKeyRef:
-                            description: Key of a Secret in the same namespace.
+                            description: Key of a Secret.
                             properties:
                               key:
-                                description: Key in the Secret or ConfigMap.
+                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the Secret or ConfigMap.
+                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -785,8 +760,8 @@ spec:
                             type: object
                           value:
                             description: |-
-                              Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-                              Exactly one of `value` and the references must be set.
+                              Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+                              references must be set.
                             maxLength: 32768
                             type: string
                         required:
@@ -809,9 +784,8 @@ spec:
                       pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                       type: string
                     mounts:
-                      description: "Volumes of the pod in this container. Default: none."
+                      description: "Volumes in this container. Default: none."
                       items:
-                        description: Volume in a sidecar or an init container.
                         properties:
                           path:
                             description: Absolute path in the container.
@@ -840,38 +814,270 @@ spec:
                       minLength: 1
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                       type: string
+                    probes:
+                      description: |-
+                        Probes of the sidecar. Only `exec` reaches a port on 127.0.0.1. Default: none, and later
+                        containers do not wait.
+                      properties:
+                        liveness:
+                          description: "The sidecar is restarted when it fails. Default: none."
+                          properties:
+                            exec:
+                              description: Succeeds with exit code 0.
+                              properties:
+                                command:
+                                  description: Program and arguments, without a shell.
+                                  items:
+                                    maxLength: 4096
+                                    type: string
+                                  maxItems: 64
+                                  minItems: 1
+                                  type: array
+                              required:
+                              - command
+                              type: object
+                            failureThreshold:
+                              description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
+                              format: int32
+                              maximum: 1000.0
+                              minimum: 1.0
+                              type: integer
+                            httpGet:
+                              description: Succeeds with a status from 200 to 399.
+                              properties:
+                                path:
+                                  description: Path with an optional query.
+                                  maxLength: 256
+                                  minLength: 1
+                                  pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                  type: string
+                                port:
+                                  description: Port of the sidecar.
+                                  format: int32
+                                  maximum: 65535.0
+                                  minimum: 1.0
+                                  type: integer
+                              required:
+                              - path
+                              - port
+                              type: object
+                            initialDelaySeconds:
+                              description: "Delay of the first probe. Default: 0."
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 0.0
+                              type: integer
+                            periodSeconds:
+                              description: "Time between probes. Default: 2."
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 1.0
+                              type: integer
+                            tcpSocket:
+                              description: Succeeds with a connection.
+                              properties:
+                                port:
+                                  description: Port of the sidecar.
+                                  format: int32
+                                  maximum: 65535.0
+                                  minimum: 1.0
+                                  type: integer
+                              required:
+                              - port
+                              type: object
+                            timeoutSeconds:
+                              description: "Time limit. Default: 2."
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 1.0
+                              type: integer
+                          type: object
+                          x-kubernetes-validations:
+                          - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                            rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                        readiness:
+                          description: "The pod is ready only while it succeeds. Default: none."
+                          properties:
+                            exec:
+                              description: Succeeds with exit code 0.
+                              properties:
+                                command:
+                                  description: Program and arguments, without a shell.
+                                  items:
+                                    maxLength: 4096
+                                    type: string
+                                  maxItems: 64
+                                  minItems: 1
+                                  type: array
+                              required:
+                              - command
+                              type: object
+                            failureThreshold:
+                              description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
+                              format: int32
+                              maximum: 1000.0
+                              minimum: 1.0
+                              type: integer
+                            httpGet:
+                              description: Succeeds with a status from 200 to 399.
+                              properties:
+                                path:
+                                  description: Path with an optional query.
+                                  maxLength: 256
+                                  minLength: 1
+                                  pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                  type: string
+                                port:
+                                  description: Port of the sidecar.
+                                  format: int32
+                                  maximum: 65535.0
+                                  minimum: 1.0
+                                  type: integer
+                              required:
+                              - path
+                              - port
+                              type: object
+                            initialDelaySeconds:
+                              description: "Delay of the first probe. Default: 0."
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 0.0
+                              type: integer
+                            periodSeconds:
+                              description: "Time between probes. Default: 2."
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 1.0
+                              type: integer
+                            tcpSocket:
+                              description: Succeeds with a connection.
+                              properties:
+                                port:
+                                  description: Port of the sidecar.
+                                  format: int32
+                                  maximum: 65535.0
+                                  minimum: 1.0
+                                  type: integer
+                              required:
+                              - port
+                              type: object
+                            timeoutSeconds:
+                              description: "Time limit. Default: 2."
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 1.0
+                              type: integer
+                          type: object
+                          x-kubernetes-validations:
+                          - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                            rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                        startup:
+                          description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`."
+                          properties:
+                            exec:
+                              description: Succeeds with exit code 0.
+                              properties:
+                                command:
+                                  description: Program and arguments, without a shell.
+                                  items:
+                                    maxLength: 4096
+                                    type: string
+                                  maxItems: 64
+                                  minItems: 1
+                                  type: array
+                              required:
+                              - command
+                              type: object
+                            failureThreshold:
+                              description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
+                              format: int32
+                              maximum: 1000.0
+                              minimum: 1.0
+                              type: integer
+                            httpGet:
+                              description: Succeeds with a status from 200 to 399.
+                              properties:
+                                path:
+                                  description: Path with an optional query.
+                                  maxLength: 256
+                                  minLength: 1
+                                  pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                  type: string
+                                port:
+                                  description: Port of the sidecar.
+                                  format: int32
+                                  maximum: 65535.0
+                                  minimum: 1.0
+                                  type: integer
+                              required:
+                              - path
+                              - port
+                              type: object
+                            initialDelaySeconds:
+                              description: "Delay of the first probe. Default: 0."
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 0.0
+                              type: integer
+                            periodSeconds:
+                              description: "Time between probes. Default: 2."
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 1.0
+                              type: integer
+                            tcpSocket:
+                              description: Succeeds with a connection.
+                              properties:
+                                port:
+                                  description: Port of the sidecar.
+                                  format: int32
+                                  maximum: 65535.0
+                                  minimum: 1.0
+                                  type: integer
+                              required:
+                              - port
+                              type: object
+                            timeoutSeconds:
+                              description: "Time limit. Default: 2."
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 1.0
+                              type: integer
+                          type: object
+                          x-kubernetes-validations:
+                          - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                            rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                      type: object
                     resources:
                       description: "CPU and memory. Default: none."
                       properties:
                         limits:
-                          description: |-
-                            Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                            memory limit. Default: none.
+                          description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                           properties:
                             cpu:
-                              description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
-                          description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                          description: "Amounts that the node reserves. Default: `limits`."
                           properties:
                             cpu:
-                              description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -918,32 +1124,31 @@ spec:
                 - rabbitmq
                 type: object
               tolerations:
-                description: "Taints that the pods tolerate. Default: none."
+                description: "Tolerated taints. Default: none."
                 items:
-                  description: Taint that the pods tolerate.
                   properties:
                     effect:
-                      description: "Effect of the taint. Default: all effects."
+                      description: "Effect of the taint. Default: all."
                       enum:
                       - NoSchedule
                       - PreferNoSchedule
                       - NoExecute
                       type: string
                     key:
-                      description: "Key of the taint. Default: all taints."
+                      description: "Key of the taint. Default: all."
                       maxLength: 317
                       minLength: 1
                       pattern: >-
                         ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                       type: string
                     operator:
-                      description: "`Equal`: the taint has this `value`. `Exists`: it has any value. Default: `Equal`."
+                      description: "`Exists` matches any value. Default: `Equal`."
                       enum:
                       - Exists
                       - Equal
                       type: string
                     tolerationSeconds:
-                      description: "Seconds for which a pod stays on a node with a `NoExecute` taint. Default: no limit."
+                      description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                       format: int64
                       maximum: 86400.0
                       minimum: 0.0
@@ -1014,9 +1219,7 @@ spec:
                       - size
                       type: object
                     configMap:
-                      description: |-
-                        ConfigMap in the same namespace. A change is released as a new revision. Jobs use it in their
-                        next run.
+                      description: ConfigMap with the files. A change is released as a new revision.
                       properties:
                         executable:
                           description: "Whether the files can be run as programs. Default: false."
@@ -1076,9 +1279,7 @@ spec:
                           x-kubernetes-int-or-string: true
                       type: object
                     secret:
-                      description: |-
-                        Secret in the same namespace. A change is released as a new revision. Jobs use it in their
-                        next run.
+                      description: Secret with the files. A change is released as a new revision.
                       properties:
                         executable:
                           description: "Whether the files can be run as programs. Default: false."

@@ -1,6 +1,6 @@
 //! Jobs of an application: programs that run on a schedule, or once.
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +17,9 @@ use crate::{
 #[schemars(extend("x-kubernetes-validations" = [{
     "rule": "has(self.schedule) || !(has(self.timeZone) || has(self.concurrencyPolicy) || has(self.startingDeadline))",
     "message": "`timeZone`, `concurrencyPolicy` and `startingDeadline` must not be set without `schedule`"
+}, {
+    "rule": "!has(self.concurrencyPolicy) || self.concurrencyPolicy != 'Allow' || !has(self.volumes) || self.volumes.all(v, !has(v.claim) || has(v.claim.accessModes) && v.claim.accessModes.exists(m, m == 'ReadWriteMany'))",
+    "message": "`concurrencyPolicy` must not be 'Allow' with a `claim` that lacks 'ReadWriteMany', because only one run can write to it"
 }]))]
 pub struct JobComponent {
     /// Name of the component, unique in the application. Its CronJob has the name
@@ -65,6 +68,11 @@ pub struct JobComponent {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::duration_between("10s", "24h")))]
     pub starting_deadline: Option<Duration>,
+
+    /// Whether the job starts only by `orlop job run`. A started run continues, and missed runs are
+    /// not made up for. Default: false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub suspend: bool,
 
     /// Time limit for all attempts of a run together. Then the run is stopped and has failed.
     /// Default: 24h.
@@ -165,9 +173,12 @@ pub struct JobRun {
     pub name: String,
     /// Hash of the job's spec for this run.
     pub revision: String,
-    /// State of the run. `Waiting`: it starts when the components in `uses` are ready and the
-    /// previous run has ended.
+    /// State of the run. `Waiting`: its program has not started. `Cancelled`: its Job was deleted
+    /// before it had a result.
     pub phase: RunPhase,
+    /// Request for a run by hand. Absent for other runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub request: Option<String>,
     /// Time at which the Job was created.
     pub created_at: Time,
     /// Time at which the run ended. Absent before.
@@ -187,11 +198,32 @@ pub enum RunPhase {
     Running,
     Succeeded,
     Failed,
+    Cancelled,
 }
 
 impl RunPhase {
     #[must_use]
     pub const fn has_ended(self) -> bool {
-        matches!(self, Self::Succeeded | Self::Failed)
+        matches!(self, Self::Succeeded | Self::Failed | Self::Cancelled)
+    }
+}
+
+impl JobRun {
+    /// Longest request. The status repeats it. A UID, a generation and a time need 90 characters.
+    pub const REQUEST_CHARS_MAX: usize = 128;
+
+    /// Annotation of an application that asks for a run of the job.
+    #[must_use]
+    pub fn request_annotation(job: &str) -> String {
+        format!("run.orlop.dev/{job}")
+    }
+
+    /// Start of the value of that annotation, `<uid>@<generation>#`. Any text follows, and each
+    /// text is one run. The request names the spec of the application, so that it does nothing after
+    /// a change or in a restored backup.
+    #[must_use]
+    pub fn request_prefix(application: &ObjectMeta) -> String {
+        let uid = application.uid.as_deref().unwrap_or_default();
+        format!("{uid}@{}#", application.generation.unwrap_or_default())
     }
 }

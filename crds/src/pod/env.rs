@@ -14,25 +14,26 @@ use crate::{Quantity, rules};
     "rule": "[has(self.value), has(self.secretKeyRef), has(self.configMapKeyRef), has(self.fieldRef), has(self.resourceFieldRef)].filter(x, x).size() == 1",
     "message": "exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`, `resourceFieldRef` must be set"
 }]))]
+#[schemars(description = "")]
 pub struct EnvVar {
-    /// Name of the variable.
+    /// Variable name.
     #[schemars(length(min = 1, max = 128), regex(pattern = rules::ENV_NAME))]
     pub name: String,
-    /// Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-    /// Exactly one of `value` and the references must be set.
+    /// Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+    /// references must be set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 32768))]
     pub value: Option<String>,
-    /// Key of a Secret in the same namespace.
+    /// Key of a Secret.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret_key_ref: Option<KeyReference>,
-    /// Key of a ConfigMap in the same namespace.
+    /// Key of a ConfigMap.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub config_map_key_ref: Option<KeyReference>,
     /// Field of the pod.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub field_ref: Option<FieldReference>,
-    /// Request or limit of the container.
+    /// Own request or limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resource_field_ref: Option<ResourceReference>,
 }
@@ -41,10 +42,10 @@ pub struct EnvVar {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct KeyReference {
-    /// Name of the Secret or ConfigMap.
+    /// Name of the object.
     #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
     pub name: String,
-    /// Key in the Secret or ConfigMap.
+    /// Key in its data.
     #[schemars(length(min = 1, max = 253), regex(pattern = rules::DATA_KEY))]
     pub key: String,
 }
@@ -53,7 +54,7 @@ pub struct KeyReference {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct FieldReference {
-    /// Path of the field, for example `metadata.name` or `status.podIP`.
+    /// Path, such as `status.podIP`.
     #[schemars(length(min = 12, max = 400), regex(pattern = rules::POD_FIELD))]
     pub field_path: String,
 }
@@ -62,10 +63,9 @@ pub struct FieldReference {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ResourceReference {
-    /// Request or limit. If the container has none, the value is the amount that the node can
-    /// allocate.
+    /// Without such a limit, the value is the node's amount.
     pub resource: ResourceField,
-    /// Unit of the value, which is rounded up. Default: 1.
+    /// Unit; the value is rounded up. Default: 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub divisor: Option<Quantity>,
 }
@@ -103,6 +103,7 @@ impl ResourceField {
     "rule": "has(self.secretRef) != has(self.configMapRef)",
     "message": "exactly one of `secretRef`, `configMapRef` must be set"
 }]))]
+#[schemars(description = "")]
 pub struct EnvFrom {
     /// Text before the name of each variable. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]

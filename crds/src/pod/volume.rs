@@ -23,12 +23,10 @@ pub struct Volume {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 256), regex(pattern = rules::FILE_PATH))]
     pub path: Option<String>,
-    /// ConfigMap in the same namespace. A change is released as a new revision. Jobs use it in their
-    /// next run.
+    /// ConfigMap with the files. A change is released as a new revision.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub config_map: Option<FileSource>,
-    /// Secret in the same namespace. A change is released as a new revision. Jobs use it in their
-    /// next run.
+    /// Secret with the files. A change is released as a new revision.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret: Option<FileSource>,
     /// Empty directory that is deleted with the pod.
@@ -134,6 +132,7 @@ impl AccessMode {
 /// Volume in a sidecar or an init container.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(description = "")]
 pub struct Mount {
     /// Name of a volume in `volumes`.
     #[schemars(length(min = 1, max = 20), regex(pattern = rules::LABEL))]

@@ -71,25 +71,21 @@ spec:
                       type: string
                     env:
                       description: |-
-                        Environment variables. They override those of `envFrom` and `uses`. A change of a referenced
-                        Secret or ConfigMap is released as a new revision. Jobs use it in their next run. Default:
-                        none.
+                        Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
+                        ConfigMap is released as a new revision. Default: none.
                       items:
-                        description: |-
-                          Environment variable with exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`
-                          and `resourceFieldRef`.
                         properties:
                           configMapKeyRef:
-                            description: Key of a ConfigMap in the same namespace.
+                            description: Key of a ConfigMap.
                             properties:
                               key:
-                                description: Key in the Secret or ConfigMap.
+                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the Secret or ConfigMap.
+                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -102,7 +98,7 @@ spec:
                             description: Field of the pod.
                             properties:
                               fieldPath:
-                                description: Path of the field, for example `metadata.name` or `status.podIP`.
+                                description: Path, such as `status.podIP`.
                                 maxLength: 400
                                 minLength: 12
                                 pattern: >-
@@ -112,24 +108,22 @@ spec:
                             - fieldPath
                             type: object
                           name:
-                            description: Name of the variable.
+                            description: Variable name.
                             maxLength: 128
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           resourceFieldRef:
-                            description: Request or limit of the container.
+                            description: Own request or limit.
                             properties:
                               divisor:
-                                description: "Unit of the value, which is rounded up. Default: 1."
+                                description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                               resource:
-                                description: |-
-                                  Request or limit. If the container has none, the value is the amount that the node can
-                                  allocate.
+                                description: Without such a limit, the value is the node's amount.
                                 enum:
                                 - limits.cpu
                                 - limits.memory
@@ -140,16 +134,16 @@ spec:
                             - resource
                             type: object
                           secretKeyRef:
-                            description: Key of a Secret in the same namespace.
+                            description: Key of a Secret.
                             properties:
                               key:
-                                description: Key in the Secret or ConfigMap.
+                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the Secret or ConfigMap.
+                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -160,8 +154,8 @@ spec:
                             type: object
                           value:
                             description: |-
-                              Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-                              Exactly one of `value` and the references must be set.
+                              Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+                              references must be set.
                             maxLength: 32768
                             type: string
                         required:
@@ -182,7 +176,6 @@ spec:
                         Secrets and ConfigMaps whose keys become environment variables. Later entries override
                         earlier ones. Default: none.
                       items:
-                        description: "Secret or ConfigMap: exactly one of `secretRef` and `configMapRef`."
                         properties:
                           configMapRef:
                             description: ConfigMap in the same namespace.
@@ -224,9 +217,8 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     imagePullSecrets:
-                      description: "Secrets with the credentials of private registries. Default: none."
+                      description: "Secrets for private registries. Default: none."
                       items:
-                        description: Reference to an object in the same namespace.
                         properties:
                           name:
                             description: Name of the object.
@@ -255,11 +247,11 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Value of the label.
+                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
-                      description: "Labels that a node must have to run the pods. Default: none."
+                      description: "Labels that the node must have. Default: none."
                       maxProperties: 16
                       type: object
                       x-kubernetes-validations:
@@ -598,34 +590,32 @@ spec:
                         and has a limit of 256Mi memory.
                       properties:
                         limits:
-                          description: |-
-                            Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                            memory limit. Default: none.
+                          description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                           properties:
                             cpu:
-                              description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
-                          description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                          description: "Amounts that the node reserves. Default: `limits`."
                           properties:
                             cpu:
-                              description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -867,32 +857,31 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       type: string
                     tolerations:
-                      description: "Taints that the pods tolerate. Default: none."
+                      description: "Tolerated taints. Default: none."
                       items:
-                        description: Taint that the pods tolerate.
                         properties:
                           effect:
-                            description: "Effect of the taint. Default: all effects."
+                            description: "Effect of the taint. Default: all."
                             enum:
                             - NoSchedule
                             - PreferNoSchedule
                             - NoExecute
                             type: string
                           key:
-                            description: "Key of the taint. Default: all taints."
+                            description: "Key of the taint. Default: all."
                             maxLength: 317
                             minLength: 1
                             pattern: >-
                               ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             type: string
                           operator:
-                            description: "`Equal`: the taint has this `value`. `Exists`: it has any value. Default: `Equal`."
+                            description: "`Exists` matches any value. Default: `Equal`."
                             enum:
                             - Exists
                             - Equal
                             type: string
                           tolerationSeconds:
-                            description: "Seconds for which a pod stays on a node with a `NoExecute` taint. Default: no limit."
+                            description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                             format: int64
                             maximum: 86400.0
                             minimum: 0.0
@@ -1270,9 +1259,8 @@ spec:
                       - Delete
                       type: string
                     imagePullSecrets:
-                      description: "Secrets with the credentials of private registries. Default: none."
+                      description: "Secrets for private registries. Default: none."
                       items:
-                        description: Reference to an object in the same namespace.
                         properties:
                           name:
                             description: Name of the object.
@@ -1301,11 +1289,11 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Value of the label.
+                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
-                      description: "Labels that a node must have to run the pods. Default: none."
+                      description: "Labels that the node must have. Default: none."
                       maxProperties: 16
                       type: object
                       x-kubernetes-validations:
@@ -1400,34 +1388,32 @@ spec:
                             512Mi memory.
                           properties:
                             limits:
-                              description: |-
-                                Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                                memory limit. Default: none.
+                              description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                               properties:
                                 cpu:
-                                  description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
-                              description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                              description: "Amounts that the node reserves. Default: `limits`."
                               properties:
                                 cpu:
-                                  description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -1455,32 +1441,31 @@ spec:
                       - message: "`storage` of an existing broker cannot be changed; create another broker"
                         rule: "quantity(has(self.storage) ? string(self.storage) : '1Gi').compareTo(quantity(has(oldSelf.storage) ? string(oldSelf.storage) : '1Gi')) == 0"
                     tolerations:
-                      description: "Taints that the pods tolerate. Default: none."
+                      description: "Tolerated taints. Default: none."
                       items:
-                        description: Taint that the pods tolerate.
                         properties:
                           effect:
-                            description: "Effect of the taint. Default: all effects."
+                            description: "Effect of the taint. Default: all."
                             enum:
                             - NoSchedule
                             - PreferNoSchedule
                             - NoExecute
                             type: string
                           key:
-                            description: "Key of the taint. Default: all taints."
+                            description: "Key of the taint. Default: all."
                             maxLength: 317
                             minLength: 1
                             pattern: >-
                               ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             type: string
                           operator:
-                            description: "`Equal`: the taint has this `value`. `Exists`: it has any value. Default: `Equal`."
+                            description: "`Exists` matches any value. Default: `Equal`."
                             enum:
                             - Exists
                             - Equal
                             type: string
                           tolerationSeconds:
-                            description: "Seconds for which a pod stays on a node with a `NoExecute` taint. Default: no limit."
+                            description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                             format: int64
                             maximum: 86400.0
                             minimum: 0.0
@@ -1585,9 +1570,8 @@ spec:
                       - Delete
                       type: string
                     imagePullSecrets:
-                      description: "Secrets with the credentials of private registries. Default: none."
+                      description: "Secrets for private registries. Default: none."
                       items:
-                        description: Reference to an object in the same namespace.
                         properties:
                           name:
                             description: Name of the object.
@@ -1616,11 +1600,11 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Value of the label.
+                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
-                      description: "Labels that a node must have to run the pods. Default: none."
+                      description: "Labels that the node must have. Default: none."
                       maxProperties: 16
                       type: object
                       x-kubernetes-validations:
@@ -1672,34 +1656,32 @@ spec:
                             and a memory limit of 384Mi plus the near cache.
                           properties:
                             limits:
-                              description: |-
-                                Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                                memory limit. Default: none.
+                              description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                               properties:
                                 cpu:
-                                  description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
-                              description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                              description: "Amounts that the node reserves. Default: `limits`."
                               properties:
                                 cpu:
-                                  description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -1713,32 +1695,31 @@ spec:
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                       type: object
                     tolerations:
-                      description: "Taints that the pods tolerate. Default: none."
+                      description: "Tolerated taints. Default: none."
                       items:
-                        description: Taint that the pods tolerate.
                         properties:
                           effect:
-                            description: "Effect of the taint. Default: all effects."
+                            description: "Effect of the taint. Default: all."
                             enum:
                             - NoSchedule
                             - PreferNoSchedule
                             - NoExecute
                             type: string
                           key:
-                            description: "Key of the taint. Default: all taints."
+                            description: "Key of the taint. Default: all."
                             maxLength: 317
                             minLength: 1
                             pattern: >-
                               ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             type: string
                           operator:
-                            description: "`Equal`: the taint has this `value`. `Exists`: it has any value. Default: `Equal`."
+                            description: "`Exists` matches any value. Default: `Equal`."
                             enum:
                             - Exists
                             - Equal
                             type: string
                           tolerationSeconds:
-                            description: "Seconds for which a pod stays on a node with a `NoExecute` taint. Default: no limit."
+                            description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                             format: int64
                             maximum: 86400.0
                             minimum: 0.0
@@ -1811,34 +1792,32 @@ spec:
                             `memory`.
                           properties:
                             limits:
-                              description: |-
-                                Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                                memory limit. Default: none.
+                              description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                               properties:
                                 cpu:
-                                  description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
-                              description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                              description: "Amounts that the node reserves. Default: `limits`."
                               properties:
                                 cpu:
-                                  description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -1918,9 +1897,8 @@ spec:
                       - secretName
                       type: object
                     imagePullSecrets:
-                      description: "Secrets with the credentials of private registries. Default: none."
+                      description: "Secrets for private registries. Default: none."
                       items:
-                        description: Reference to an object in the same namespace.
                         properties:
                           name:
                             description: Name of the object.
@@ -1949,11 +1927,11 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Value of the label.
+                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
-                      description: "Labels that a node must have to run the pods. Default: none."
+                      description: "Labels that the node must have. Default: none."
                       maxProperties: 16
                       type: object
                       x-kubernetes-validations:
@@ -1980,34 +1958,32 @@ spec:
                             Default: no requests and limits, and buffers for 512Mi memory.
                           properties:
                             limits:
-                              description: |-
-                                Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                                memory limit. Default: none.
+                              description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                               properties:
                                 cpu:
-                                  description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
-                              description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                              description: "Amounts that the node reserves. Default: `limits`."
                               properties:
                                 cpu:
-                                  description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -2042,32 +2018,31 @@ spec:
                       - message: "`storage` of an existing database cannot be changed; create another database"
                         rule: "quantity(has(self.storage) ? string(self.storage) : '1Gi').compareTo(quantity(has(oldSelf.storage) ? string(oldSelf.storage) : '1Gi')) == 0"
                     tolerations:
-                      description: "Taints that the pods tolerate. Default: none."
+                      description: "Tolerated taints. Default: none."
                       items:
-                        description: Taint that the pods tolerate.
                         properties:
                           effect:
-                            description: "Effect of the taint. Default: all effects."
+                            description: "Effect of the taint. Default: all."
                             enum:
                             - NoSchedule
                             - PreferNoSchedule
                             - NoExecute
                             type: string
                           key:
-                            description: "Key of the taint. Default: all taints."
+                            description: "Key of the taint. Default: all."
                             maxLength: 317
                             minLength: 1
                             pattern: >-
                               ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             type: string
                           operator:
-                            description: "`Equal`: the taint has this `value`. `Exists`: it has any value. Default: `Equal`."
+                            description: "`Exists` matches any value. Default: `Equal`."
                             enum:
                             - Exists
                             - Equal
                             type: string
                           tolerationSeconds:
-                            description: "Seconds for which a pod stays on a node with a `NoExecute` taint. Default: no limit."
+                            description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                             format: int64
                             maximum: 86400.0
                             minimum: 0.0
@@ -2149,9 +2124,8 @@ spec:
                     - message: "`credentials` must not be true with the origin '*'"
                       rule: "!has(self.credentials) || !self.credentials || !self.origins.exists(o, o == '*')"
                   imagePullSecrets:
-                    description: "Secrets with the credentials of private registries. Default: none."
+                    description: "Secrets for private registries. Default: none."
                     items:
-                      description: Reference to an object in the same namespace.
                       properties:
                         name:
                           description: Name of the object.
@@ -2192,7 +2166,7 @@ spec:
                     type: object
                   labels:
                     additionalProperties:
-                      description: Value of the label.
+                      description: Label value.
                       maxLength: 63
                       pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                       type: string
@@ -2206,11 +2180,11 @@ spec:
                         key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                   nodeSelector:
                     additionalProperties:
-                      description: Value of the label.
+                      description: Label value.
                       maxLength: 63
                       pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                       type: string
-                    description: "Labels that a node must have to run the pods. Default: none."
+                    description: "Labels that the node must have. Default: none."
                     maxProperties: 16
                     type: object
                     x-kubernetes-validations:
@@ -2230,34 +2204,32 @@ spec:
                       256Mi memory.
                     properties:
                       limits:
-                        description: |-
-                          Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                          memory limit. Default: none.
+                        description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                         properties:
                           cpu:
-                            description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
-                        description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                        description: "Amounts that the node reserves. Default: `limits`."
                         properties:
                           cpu:
-                            description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -2309,32 +2281,31 @@ spec:
                     - secretName
                     x-kubernetes-list-type: map
                   tolerations:
-                    description: "Taints that the pods tolerate. Default: none."
+                    description: "Tolerated taints. Default: none."
                     items:
-                      description: Taint that the pods tolerate.
                       properties:
                         effect:
-                          description: "Effect of the taint. Default: all effects."
+                          description: "Effect of the taint. Default: all."
                           enum:
                           - NoSchedule
                           - PreferNoSchedule
                           - NoExecute
                           type: string
                         key:
-                          description: "Key of the taint. Default: all taints."
+                          description: "Key of the taint. Default: all."
                           maxLength: 317
                           minLength: 1
                           pattern: >-
                             ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                           type: string
                         operator:
-                          description: "`Equal`: the taint has this `value`. `Exists`: it has any value. Default: `Equal`."
+                          description: "`Exists` matches any value. Default: `Equal`."
                           enum:
                           - Exists
                           - Equal
                           type: string
                         tolerationSeconds:
-                          description: "Seconds for which a pod stays on a node with a `NoExecute` taint. Default: no limit."
+                          description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                           format: int64
                           maximum: 86400.0
                           minimum: 0.0
@@ -2409,25 +2380,21 @@ spec:
                       type: string
                     env:
                       description: |-
-                        Environment variables. They override those of `envFrom` and `uses`. A change of a referenced
-                        Secret or ConfigMap is released as a new revision. Jobs use it in their next run. Default:
-                        none.
+                        Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
+                        ConfigMap is released as a new revision. Default: none.
                       items:
-                        description: |-
-                          Environment variable with exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`
-                          and `resourceFieldRef`.
                         properties:
                           configMapKeyRef:
-                            description: Key of a ConfigMap in the same namespace.
+                            description: Key of a ConfigMap.
                             properties:
                               key:
-                                description: Key in the Secret or ConfigMap.
+                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the Secret or ConfigMap.
+                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2440,7 +2407,7 @@ spec:
                             description: Field of the pod.
                             properties:
                               fieldPath:
-                                description: Path of the field, for example `metadata.name` or `status.podIP`.
+                                description: Path, such as `status.podIP`.
                                 maxLength: 400
                                 minLength: 12
                                 pattern: >-
@@ -2450,24 +2417,22 @@ spec:
                             - fieldPath
                             type: object
                           name:
-                            description: Name of the variable.
+                            description: Variable name.
                             maxLength: 128
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           resourceFieldRef:
-                            description: Request or limit of the container.
+                            description: Own request or limit.
                             properties:
                               divisor:
-                                description: "Unit of the value, which is rounded up. Default: 1."
+                                description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                               resource:
-                                description: |-
-                                  Request or limit. If the container has none, the value is the amount that the node can
-                                  allocate.
+                                description: Without such a limit, the value is the node's amount.
                                 enum:
                                 - limits.cpu
                                 - limits.memory
@@ -2478,16 +2443,16 @@ spec:
                             - resource
                             type: object
                           secretKeyRef:
-                            description: Key of a Secret in the same namespace.
+                            description: Key of a Secret.
                             properties:
                               key:
-                                description: Key in the Secret or ConfigMap.
+                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the Secret or ConfigMap.
+                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2498,8 +2463,8 @@ spec:
                             type: object
                           value:
                             description: |-
-                              Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-                              Exactly one of `value` and the references must be set.
+                              Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+                              references must be set.
                             maxLength: 32768
                             type: string
                         required:
@@ -2520,7 +2485,6 @@ spec:
                         Secrets and ConfigMaps whose keys become environment variables. Later entries override
                         earlier ones. Default: none.
                       items:
-                        description: "Secret or ConfigMap: exactly one of `secretRef` and `configMapRef`."
                         properties:
                           configMapRef:
                             description: ConfigMap in the same namespace.
@@ -2576,9 +2540,8 @@ spec:
                       pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                       type: string
                     imagePullSecrets:
-                      description: "Secrets with the credentials of private registries. Default: none."
+                      description: "Secrets for private registries. Default: none."
                       items:
-                        description: Reference to an object in the same namespace.
                         properties:
                           name:
                             description: Name of the object.
@@ -2596,10 +2559,9 @@ spec:
                       x-kubernetes-list-type: map
                     initContainers:
                       description: |-
-                        Containers that must succeed one after another before the main container starts. Default:
-                        none.
+                        Containers that must succeed one after another before the main container starts. They have
+                        the variables and files of `uses`. Default: none.
                       items:
-                        description: Sidecar or init container. It has the variables and files of `uses`.
                         properties:
                           args:
                             description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -2618,21 +2580,18 @@ spec:
                           env:
                             description: "Environment variables. Default: none."
                             items:
-                              description: |-
-                                Environment variable with exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`
-                                and `resourceFieldRef`.
                               properties:
                                 configMapKeyRef:
-                                  description: Key of a ConfigMap in the same namespace.
+                                  description: Key of a ConfigMap.
                                   properties:
                                     key:
-                                      description: Key in the Secret or ConfigMap.
+                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the Secret or ConfigMap.
+                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2645,7 +2604,7 @@ spec:
                                   description: Field of the pod.
                                   properties:
                                     fieldPath:
-                                      description: Path of the field, for example `metadata.name` or `status.podIP`.
+                                      description: Path, such as `status.podIP`.
                                       maxLength: 400
                                       minLength: 12
                                       pattern: >-
@@ -2655,24 +2614,22 @@ spec:
                                   - fieldPath
                                   type: object
                                 name:
-                                  description: Name of the variable.
+                                  description: Variable name.
                                   maxLength: 128
                                   minLength: 1
                                   pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                                   type: string
                                 resourceFieldRef:
-                                  description: Request or limit of the container.
+                                  description: Own request or limit.
                                   properties:
                                     divisor:
-                                      description: "Unit of the value, which is rounded up. Default: 1."
+                                      description: "Unit; the value is rounded up. Default: 1."
                                       maxLength: 20
                                       minimum: 0.0
                                       pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
-                                      description: |-
-                                        Request or limit. If the container has none, the value is the amount that the node can
-                                        allocate.
+                                      description: Without such a limit, the value is the node's amount.
                                       enum:
                                       - limits.cpu
                                       - limits.memory
@@ -2683,16 +2640,16 @@ spec:
                                   - resource
                                   type: object
                                 secretKeyRef:
-                                  description: Key of a Secret in the same namespace.
+                                  description: Key of a Secret.
                                   properties:
                                     key:
-                                      description: Key in the Secret or ConfigMap.
+                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the Secret or ConfigMap.
+                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2703,8 +2660,8 @@ spec:
                                   type: object
                                 value:
                                   description: |-
-                                    Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-                                    Exactly one of `value` and the references must be set.
+                                    Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+                                    references must be set.
                                   maxLength: 32768
                                   type: string
                               required:
@@ -2727,9 +2684,8 @@ spec:
                             pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                             type: string
                           mounts:
-                            description: "Volumes of the pod in this container. Default: none."
+                            description: "Volumes in this container. Default: none."
                             items:
-                              description: Volume in a sidecar or an init container.
                               properties:
                                 path:
                                   description: Absolute path in the container.
@@ -2762,34 +2718,32 @@ spec:
                             description: "CPU and memory. Default: none."
                             properties:
                               limits:
-                                description: |-
-                                  Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                                  memory limit. Default: none.
+                                description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                                 properties:
                                   cpu:
-                                    description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
-                                description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                                description: "Amounts that the node reserves. Default: `limits`."
                                 properties:
                                   cpu:
-                                    description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -2823,11 +2777,11 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Value of the label.
+                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
-                      description: "Labels that a node must have to run the pods. Default: none."
+                      description: "Labels that the node must have. Default: none."
                       maxProperties: 16
                       type: object
                       x-kubernetes-validations:
@@ -2839,34 +2793,32 @@ spec:
                       description: "CPU and memory of the container. Default: none."
                       properties:
                         limits:
-                          description: |-
-                            Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                            memory limit. Default: none.
+                          description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                           properties:
                             cpu:
-                              description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
-                          description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                          description: "Amounts that the node reserves. Default: `limits`."
                           properties:
                             cpu:
-                              description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -2913,10 +2865,9 @@ spec:
                       type: string
                     sidecars:
                       description: |-
-                        Containers that run beside the main container. They start before the init containers.
-                        Default: none.
+                        Containers that run beside the main container. They start before the init containers, and
+                        have the variables and files of `uses`. Default: none.
                       items:
-                        description: Sidecar or init container. It has the variables and files of `uses`.
                         properties:
                           args:
                             description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -2935,21 +2886,18 @@ spec:
                           env:
                             description: "Environment variables. Default: none."
                             items:
-                              description: |-
-                                Environment variable with exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`
-                                and `resourceFieldRef`.
                               properties:
                                 configMapKeyRef:
-                                  description: Key of a ConfigMap in the same namespace.
+                                  description: Key of a ConfigMap.
                                   properties:
                                     key:
-                                      description: Key in the Secret or ConfigMap.
+                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the Secret or ConfigMap.
+                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2962,7 +2910,7 @@ spec:
                                   description: Field of the pod.
                                   properties:
                                     fieldPath:
-                                      description: Path of the field, for example `metadata.name` or `status.podIP`.
+                                      description: Path, such as `status.podIP`.
                                       maxLength: 400
                                       minLength: 12
                                       pattern: >-
@@ -2972,24 +2920,22 @@ spec:
                                   - fieldPath
                                   type: object
                                 name:
-                                  description: Name of the variable.
+                                  description: Variable name.
                                   maxLength: 128
                                   minLength: 1
                                   pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                                   type: string
                                 resourceFieldRef:
-                                  description: Request or limit of the container.
+                                  description: Own request or limit.
                                   properties:
                                     divisor:
-                                      description: "Unit of the value, which is rounded up. Default: 1."
+                                      description: "Unit; the value is rounded up. Default: 1."
                                       maxLength: 20
                                       minimum: 0.0
                                       pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
-                                      description: |-
-                                        Request or limit. If the container has none, the value is the amount that the node can
-                                        allocate.
+                                      description: Without such a limit, the value is the node's amount.
                                       enum:
                                       - limits.cpu
                                       - limits.memory
@@ -3000,16 +2946,16 @@ spec:
                                   - resource
                                   type: object
                                 secretKeyRef:
-                                  description: Key of a Secret in the same namespace.
+                                  description: Key of a Secret.
                                   properties:
                                     key:
-                                      description: Key in the Secret or ConfigMap.
+                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the Secret or ConfigMap.
+                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3020,8 +2966,8 @@ spec:
                                   type: object
                                 value:
                                   description: |-
-                                    Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-                                    Exactly one of `value` and the references must be set.
+                                    Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+                                    references must be set.
                                   maxLength: 32768
                                   type: string
                               required:
@@ -3044,9 +2990,8 @@ spec:
                             pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                             type: string
                           mounts:
-                            description: "Volumes of the pod in this container. Default: none."
+                            description: "Volumes in this container. Default: none."
                             items:
-                              description: Volume in a sidecar or an init container.
                               properties:
                                 path:
                                   description: Absolute path in the container.
@@ -3075,38 +3020,270 @@ spec:
                             minLength: 1
                             pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                             type: string
+                          probes:
+                            description: |-
+                              Probes of the sidecar. Only `exec` reaches a port on 127.0.0.1. Default: none, and later
+                              containers do not wait.
+                            properties:
+                              liveness:
+                                description: "The sidecar is restarted when it fails. Default: none."
+                                properties:
+                                  exec:
+                                    description: Succeeds with exit code 0.
+                                    properties:
+                                      command:
+                                        description: Program and arguments, without a shell.
+                                        items:
+                                          maxLength: 4096
+                                          type: string
+                                        maxItems: 64
+                                        minItems: 1
+                                        type: array
+                                    required:
+                                    - command
+                                    type: object
+                                  failureThreshold:
+                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
+                                    format: int32
+                                    maximum: 1000.0
+                                    minimum: 1.0
+                                    type: integer
+                                  httpGet:
+                                    description: Succeeds with a status from 200 to 399.
+                                    properties:
+                                      path:
+                                        description: Path with an optional query.
+                                        maxLength: 256
+                                        minLength: 1
+                                        pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                        type: string
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - path
+                                    - port
+                                    type: object
+                                  initialDelaySeconds:
+                                    description: "Delay of the first probe. Default: 0."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 0.0
+                                    type: integer
+                                  periodSeconds:
+                                    description: "Time between probes. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                  tcpSocket:
+                                    description: Succeeds with a connection.
+                                    properties:
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - port
+                                    type: object
+                                  timeoutSeconds:
+                                    description: "Time limit. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                type: object
+                                x-kubernetes-validations:
+                                - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                                  rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                              readiness:
+                                description: "The pod is ready only while it succeeds. Default: none."
+                                properties:
+                                  exec:
+                                    description: Succeeds with exit code 0.
+                                    properties:
+                                      command:
+                                        description: Program and arguments, without a shell.
+                                        items:
+                                          maxLength: 4096
+                                          type: string
+                                        maxItems: 64
+                                        minItems: 1
+                                        type: array
+                                    required:
+                                    - command
+                                    type: object
+                                  failureThreshold:
+                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
+                                    format: int32
+                                    maximum: 1000.0
+                                    minimum: 1.0
+                                    type: integer
+                                  httpGet:
+                                    description: Succeeds with a status from 200 to 399.
+                                    properties:
+                                      path:
+                                        description: Path with an optional query.
+                                        maxLength: 256
+                                        minLength: 1
+                                        pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                        type: string
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - path
+                                    - port
+                                    type: object
+                                  initialDelaySeconds:
+                                    description: "Delay of the first probe. Default: 0."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 0.0
+                                    type: integer
+                                  periodSeconds:
+                                    description: "Time between probes. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                  tcpSocket:
+                                    description: Succeeds with a connection.
+                                    properties:
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - port
+                                    type: object
+                                  timeoutSeconds:
+                                    description: "Time limit. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                type: object
+                                x-kubernetes-validations:
+                                - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                                  rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                              startup:
+                                description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`."
+                                properties:
+                                  exec:
+                                    description: Succeeds with exit code 0.
+                                    properties:
+                                      command:
+                                        description: Program and arguments, without a shell.
+                                        items:
+                                          maxLength: 4096
+                                          type: string
+                                        maxItems: 64
+                                        minItems: 1
+                                        type: array
+                                    required:
+                                    - command
+                                    type: object
+                                  failureThreshold:
+                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
+                                    format: int32
+                                    maximum: 1000.0
+                                    minimum: 1.0
+                                    type: integer
+                                  httpGet:
+                                    description: Succeeds with a status from 200 to 399.
+                                    properties:
+                                      path:
+                                        description: Path with an optional query.
+                                        maxLength: 256
+                                        minLength: 1
+                                        pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                        type: string
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - path
+                                    - port
+                                    type: object
+                                  initialDelaySeconds:
+                                    description: "Delay of the first probe. Default: 0."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 0.0
+                                    type: integer
+                                  periodSeconds:
+                                    description: "Time between probes. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                  tcpSocket:
+                                    description: Succeeds with a connection.
+                                    properties:
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - port
+                                    type: object
+                                  timeoutSeconds:
+                                    description: "Time limit. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                type: object
+                                x-kubernetes-validations:
+                                - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                                  rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                            type: object
                           resources:
                             description: "CPU and memory. Default: none."
                             properties:
                               limits:
-                                description: |-
-                                  Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                                  memory limit. Default: none.
+                                description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                                 properties:
                                   cpu:
-                                    description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
-                                description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                                description: "Amounts that the node reserves. Default: `limits`."
                                 properties:
                                   cpu:
-                                    description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -3137,6 +3314,11 @@ spec:
                       x-kubernetes-validations:
                       - message: must be at least 10s and at most 24h
                         rule: duration(self) >= duration('10s') && duration(self) <= duration('24h')
+                    suspend:
+                      description: |-
+                        Whether the job starts only by `orlop job run`. A started run continues, and missed runs are
+                        not made up for. Default: false.
+                      type: boolean
                     timeZone:
                       description: "Time zone of `schedule`, for example `Europe/Berlin`. Default: UTC."
                       maxLength: 64
@@ -3154,32 +3336,31 @@ spec:
                       - message: must be at least 1s and at most 168h
                         rule: duration(self) >= duration('1s') && duration(self) <= duration('168h')
                     tolerations:
-                      description: "Taints that the pods tolerate. Default: none."
+                      description: "Tolerated taints. Default: none."
                       items:
-                        description: Taint that the pods tolerate.
                         properties:
                           effect:
-                            description: "Effect of the taint. Default: all effects."
+                            description: "Effect of the taint. Default: all."
                             enum:
                             - NoSchedule
                             - PreferNoSchedule
                             - NoExecute
                             type: string
                           key:
-                            description: "Key of the taint. Default: all taints."
+                            description: "Key of the taint. Default: all."
                             maxLength: 317
                             minLength: 1
                             pattern: >-
                               ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             type: string
                           operator:
-                            description: "`Equal`: the taint has this `value`. `Exists`: it has any value. Default: `Equal`."
+                            description: "`Exists` matches any value. Default: `Equal`."
                             enum:
                             - Exists
                             - Equal
                             type: string
                           tolerationSeconds:
-                            description: "Seconds for which a pod stays on a node with a `NoExecute` taint. Default: no limit."
+                            description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                             format: int64
                             maximum: 86400.0
                             minimum: 0.0
@@ -3271,9 +3452,7 @@ spec:
                             - size
                             type: object
                           configMap:
-                            description: |-
-                              ConfigMap in the same namespace. A change is released as a new revision. Jobs use it in their
-                              next run.
+                            description: ConfigMap with the files. A change is released as a new revision.
                             properties:
                               executable:
                                 description: "Whether the files can be run as programs. Default: false."
@@ -3333,9 +3512,7 @@ spec:
                                 x-kubernetes-int-or-string: true
                             type: object
                           secret:
-                            description: |-
-                              Secret in the same namespace. A change is released as a new revision. Jobs use it in their
-                              next run.
+                            description: Secret with the files. A change is released as a new revision.
                             properties:
                               executable:
                                 description: "Whether the files can be run as programs. Default: false."
@@ -3377,6 +3554,8 @@ spec:
                     rule: >-
                       has(self.schedule) || !(has(self.timeZone) || has(self.concurrencyPolicy) ||
                       has(self.startingDeadline))
+                  - message: "`concurrencyPolicy` must not be 'Allow' with a `claim` that lacks 'ReadWriteMany', because only one run can write to it"
+                    rule: "!has(self.concurrencyPolicy) || self.concurrencyPolicy != 'Allow' || !has(self.volumes) || self.volumes.all(v, !has(v.claim) || has(v.claim.accessModes) && v.claim.accessModes.exists(m, m == 'ReadWriteMany'))"
                 maxItems: 16
                 type: array
                 x-kubernetes-list-map-keys:
@@ -3519,25 +3698,21 @@ spec:
                       type: array
                     env:
                       description: |-
-                        Environment variables. They override those of `envFrom` and `uses`. A change of a referenced
-                        Secret or ConfigMap is released as a new revision. Jobs use it in their next run. Default:
-                        none.
+                        Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
+                        ConfigMap is released as a new revision. Default: none.
                       items:
-                        description: |-
-                          Environment variable with exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`
-                          and `resourceFieldRef`.
                         properties:
                           configMapKeyRef:
-                            description: Key of a ConfigMap in the same namespace.
+                            description: Key of a ConfigMap.
                             properties:
                               key:
-                                description: Key in the Secret or ConfigMap.
+                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the Secret or ConfigMap.
+                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3550,7 +3725,7 @@ spec:
                             description: Field of the pod.
                             properties:
                               fieldPath:
-                                description: Path of the field, for example `metadata.name` or `status.podIP`.
+                                description: Path, such as `status.podIP`.
                                 maxLength: 400
                                 minLength: 12
                                 pattern: >-
@@ -3560,24 +3735,22 @@ spec:
                             - fieldPath
                             type: object
                           name:
-                            description: Name of the variable.
+                            description: Variable name.
                             maxLength: 128
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           resourceFieldRef:
-                            description: Request or limit of the container.
+                            description: Own request or limit.
                             properties:
                               divisor:
-                                description: "Unit of the value, which is rounded up. Default: 1."
+                                description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                               resource:
-                                description: |-
-                                  Request or limit. If the container has none, the value is the amount that the node can
-                                  allocate.
+                                description: Without such a limit, the value is the node's amount.
                                 enum:
                                 - limits.cpu
                                 - limits.memory
@@ -3588,16 +3761,16 @@ spec:
                             - resource
                             type: object
                           secretKeyRef:
-                            description: Key of a Secret in the same namespace.
+                            description: Key of a Secret.
                             properties:
                               key:
-                                description: Key in the Secret or ConfigMap.
+                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the Secret or ConfigMap.
+                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3608,8 +3781,8 @@ spec:
                             type: object
                           value:
                             description: |-
-                              Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-                              Exactly one of `value` and the references must be set.
+                              Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+                              references must be set.
                             maxLength: 32768
                             type: string
                         required:
@@ -3630,7 +3803,6 @@ spec:
                         Secrets and ConfigMaps whose keys become environment variables. Later entries override
                         earlier ones. Default: none.
                       items:
-                        description: "Secret or ConfigMap: exactly one of `secretRef` and `configMapRef`."
                         properties:
                           configMapRef:
                             description: ConfigMap in the same namespace.
@@ -3678,9 +3850,8 @@ spec:
                       pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                       type: string
                     imagePullSecrets:
-                      description: "Secrets with the credentials of private registries. Default: none."
+                      description: "Secrets for private registries. Default: none."
                       items:
-                        description: Reference to an object in the same namespace.
                         properties:
                           name:
                             description: Name of the object.
@@ -3698,10 +3869,9 @@ spec:
                       x-kubernetes-list-type: map
                     initContainers:
                       description: |-
-                        Containers that must succeed one after another before the main container starts. Default:
-                        none.
+                        Containers that must succeed one after another before the main container starts. They have
+                        the variables and files of `uses`. Default: none.
                       items:
-                        description: Sidecar or init container. It has the variables and files of `uses`.
                         properties:
                           args:
                             description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -3720,21 +3890,18 @@ spec:
                           env:
                             description: "Environment variables. Default: none."
                             items:
-                              description: |-
-                                Environment variable with exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`
-                                and `resourceFieldRef`.
                               properties:
                                 configMapKeyRef:
-                                  description: Key of a ConfigMap in the same namespace.
+                                  description: Key of a ConfigMap.
                                   properties:
                                     key:
-                                      description: Key in the Secret or ConfigMap.
+                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the Secret or ConfigMap.
+                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3747,7 +3914,7 @@ spec:
                                   description: Field of the pod.
                                   properties:
                                     fieldPath:
-                                      description: Path of the field, for example `metadata.name` or `status.podIP`.
+                                      description: Path, such as `status.podIP`.
                                       maxLength: 400
                                       minLength: 12
                                       pattern: >-
@@ -3757,24 +3924,22 @@ spec:
                                   - fieldPath
                                   type: object
                                 name:
-                                  description: Name of the variable.
+                                  description: Variable name.
                                   maxLength: 128
                                   minLength: 1
                                   pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                                   type: string
                                 resourceFieldRef:
-                                  description: Request or limit of the container.
+                                  description: Own request or limit.
                                   properties:
                                     divisor:
-                                      description: "Unit of the value, which is rounded up. Default: 1."
+                                      description: "Unit; the value is rounded up. Default: 1."
                                       maxLength: 20
                                       minimum: 0.0
                                       pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
-                                      description: |-
-                                        Request or limit. If the container has none, the value is the amount that the node can
-                                        allocate.
+                                      description: Without such a limit, the value is the node's amount.
                                       enum:
                                       - limits.cpu
                                       - limits.memory
@@ -3785,16 +3950,16 @@ spec:
                                   - resource
                                   type: object
                                 secretKeyRef:
-                                  description: Key of a Secret in the same namespace.
+                                  description: Key of a Secret.
                                   properties:
                                     key:
-                                      description: Key in the Secret or ConfigMap.
+                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the Secret or ConfigMap.
+                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3805,8 +3970,8 @@ spec:
                                   type: object
                                 value:
                                   description: |-
-                                    Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-                                    Exactly one of `value` and the references must be set.
+                                    Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+                                    references must be set.
                                   maxLength: 32768
                                   type: string
                               required:
@@ -3829,9 +3994,8 @@ spec:
                             pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                             type: string
                           mounts:
-                            description: "Volumes of the pod in this container. Default: none."
+                            description: "Volumes in this container. Default: none."
                             items:
-                              description: Volume in a sidecar or an init container.
                               properties:
                                 path:
                                   description: Absolute path in the container.
@@ -3864,34 +4028,32 @@ spec:
                             description: "CPU and memory. Default: none."
                             properties:
                               limits:
-                                description: |-
-                                  Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                                  memory limit. Default: none.
+                                description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                                 properties:
                                   cpu:
-                                    description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
-                                description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                                description: "Amounts that the node reserves. Default: `limits`."
                                 properties:
                                   cpu:
-                                    description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -3925,11 +4087,11 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Value of the label.
+                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
-                      description: "Labels that a node must have to run the pods. Default: none."
+                      description: "Labels that the node must have. Default: none."
                       maxProperties: 16
                       type: object
                       x-kubernetes-validations:
@@ -3946,7 +4108,6 @@ spec:
                     ports:
                       description: "Further TCP ports of the container. The Service has the same ports. Default: none."
                       items:
-                        description: TCP port of a container.
                         properties:
                           name:
                             description: Name of the port, unique in the service.
@@ -3976,10 +4137,10 @@ spec:
                           description: "The container is restarted when this probe fails. Default: none."
                           properties:
                             exec:
-                              description: Succeeds if the command exits with code 0.
+                              description: Succeeds with exit code 0.
                               properties:
                                 command:
-                                  description: Program and its arguments. They are not run by a shell.
+                                  description: Program and arguments, without a shell.
                                   items:
                                     maxLength: 4096
                                     type: string
@@ -3990,26 +4151,22 @@ spec:
                               - command
                               type: object
                             failureThreshold:
-                              description: |-
-                                Number of failures in a row after which the probe has failed. Default: 3, but 10 minutes of
-                                failures for `startup`.
+                              description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                               format: int32
                               maximum: 1000.0
                               minimum: 1.0
                               type: integer
                             httpGet:
-                              description: |-
-                                Succeeds if the answer has a status from 200 to 399. Exactly one of `httpGet`, `tcpSocket`
-                                and `exec` must be set.
+                              description: Succeeds with a status from 200 to 399.
                               properties:
                                 path:
-                                  description: Absolute path of the request, with an optional query.
+                                  description: Path with an optional query.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                   type: string
                                 port:
-                                  description: "Port of the container. Default: the `port` of the service."
+                                  description: "Port. Default: `port` of the service."
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -4018,29 +4175,29 @@ spec:
                               - path
                               type: object
                             initialDelaySeconds:
-                              description: "Seconds from the start of the container to the first probe. Default: 0."
+                              description: "Delay of the first probe. Default: 0."
                               format: int32
                               maximum: 3600.0
                               minimum: 0.0
                               type: integer
                             periodSeconds:
-                              description: "Seconds between two probes. Default: 2."
+                              description: "Time between probes. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
                               type: integer
                             tcpSocket:
-                              description: Succeeds if the port accepts a connection.
+                              description: Succeeds with a connection.
                               properties:
                                 port:
-                                  description: "Port of the container. Default: the `port` of the service."
+                                  description: "Port. Default: `port` of the service."
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
                                   type: integer
                               type: object
                             timeoutSeconds:
-                              description: "Seconds to wait for a result. Default: 2."
+                              description: "Time limit. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
@@ -4055,10 +4212,10 @@ spec:
                             connections on `port`.
                           properties:
                             exec:
-                              description: Succeeds if the command exits with code 0.
+                              description: Succeeds with exit code 0.
                               properties:
                                 command:
-                                  description: Program and its arguments. They are not run by a shell.
+                                  description: Program and arguments, without a shell.
                                   items:
                                     maxLength: 4096
                                     type: string
@@ -4069,26 +4226,22 @@ spec:
                               - command
                               type: object
                             failureThreshold:
-                              description: |-
-                                Number of failures in a row after which the probe has failed. Default: 3, but 10 minutes of
-                                failures for `startup`.
+                              description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                               format: int32
                               maximum: 1000.0
                               minimum: 1.0
                               type: integer
                             httpGet:
-                              description: |-
-                                Succeeds if the answer has a status from 200 to 399. Exactly one of `httpGet`, `tcpSocket`
-                                and `exec` must be set.
+                              description: Succeeds with a status from 200 to 399.
                               properties:
                                 path:
-                                  description: Absolute path of the request, with an optional query.
+                                  description: Path with an optional query.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                   type: string
                                 port:
-                                  description: "Port of the container. Default: the `port` of the service."
+                                  description: "Port. Default: `port` of the service."
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -4097,29 +4250,29 @@ spec:
                               - path
                               type: object
                             initialDelaySeconds:
-                              description: "Seconds from the start of the container to the first probe. Default: 0."
+                              description: "Delay of the first probe. Default: 0."
                               format: int32
                               maximum: 3600.0
                               minimum: 0.0
                               type: integer
                             periodSeconds:
-                              description: "Seconds between two probes. Default: 2."
+                              description: "Time between probes. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
                               type: integer
                             tcpSocket:
-                              description: Succeeds if the port accepts a connection.
+                              description: Succeeds with a connection.
                               properties:
                                 port:
-                                  description: "Port of the container. Default: the `port` of the service."
+                                  description: "Port. Default: `port` of the service."
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
                                   type: integer
                               type: object
                             timeoutSeconds:
-                              description: "Seconds to wait for a result. Default: 2."
+                              description: "Time limit. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
@@ -4134,10 +4287,10 @@ spec:
                             `readiness` or else `liveness`.
                           properties:
                             exec:
-                              description: Succeeds if the command exits with code 0.
+                              description: Succeeds with exit code 0.
                               properties:
                                 command:
-                                  description: Program and its arguments. They are not run by a shell.
+                                  description: Program and arguments, without a shell.
                                   items:
                                     maxLength: 4096
                                     type: string
@@ -4148,26 +4301,22 @@ spec:
                               - command
                               type: object
                             failureThreshold:
-                              description: |-
-                                Number of failures in a row after which the probe has failed. Default: 3, but 10 minutes of
-                                failures for `startup`.
+                              description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                               format: int32
                               maximum: 1000.0
                               minimum: 1.0
                               type: integer
                             httpGet:
-                              description: |-
-                                Succeeds if the answer has a status from 200 to 399. Exactly one of `httpGet`, `tcpSocket`
-                                and `exec` must be set.
+                              description: Succeeds with a status from 200 to 399.
                               properties:
                                 path:
-                                  description: Absolute path of the request, with an optional query.
+                                  description: Path with an optional query.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                   type: string
                                 port:
-                                  description: "Port of the container. Default: the `port` of the service."
+                                  description: "Port. Default: `port` of the service."
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -4176,29 +4325,29 @@ spec:
                               - path
                               type: object
                             initialDelaySeconds:
-                              description: "Seconds from the start of the container to the first probe. Default: 0."
+                              description: "Delay of the first probe. Default: 0."
                               format: int32
                               maximum: 3600.0
                               minimum: 0.0
                               type: integer
                             periodSeconds:
-                              description: "Seconds between two probes. Default: 2."
+                              description: "Time between probes. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
                               type: integer
                             tcpSocket:
-                              description: Succeeds if the port accepts a connection.
+                              description: Succeeds with a connection.
                               properties:
                                 port:
-                                  description: "Port of the container. Default: the `port` of the service."
+                                  description: "Port. Default: `port` of the service."
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
                                   type: integer
                               type: object
                             timeoutSeconds:
-                              description: "Seconds to wait for a result. Default: 2."
+                              description: "Time limit. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
@@ -4547,34 +4696,32 @@ spec:
                         and has a limit of 256Mi memory.
                       properties:
                         limits:
-                          description: |-
-                            Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                            memory limit. Default: none.
+                          description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                           properties:
                             cpu:
-                              description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
-                          description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                          description: "Amounts that the node reserves. Default: `limits`."
                           properties:
                             cpu:
-                              description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -4825,10 +4972,9 @@ spec:
                       type: string
                     sidecars:
                       description: |-
-                        Containers that run beside the main container. They start before the init containers.
-                        Default: none.
+                        Containers that run beside the main container. They start before the init containers, and
+                        have the variables and files of `uses`. Default: none.
                       items:
-                        description: Sidecar or init container. It has the variables and files of `uses`.
                         properties:
                           args:
                             description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -4847,21 +4993,18 @@ spec:
                           env:
                             description: "Environment variables. Default: none."
                             items:
-                              description: |-
-                                Environment variable with exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`
-                                and `resourceFieldRef`.
                               properties:
                                 configMapKeyRef:
-                                  description: Key of a ConfigMap in the same namespace.
+                                  description: Key of a ConfigMap.
                                   properties:
                                     key:
-                                      description: Key in the Secret or ConfigMap.
+                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the Secret or ConfigMap.
+                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -4874,7 +5017,7 @@ spec:
                                   description: Field of the pod.
                                   properties:
                                     fieldPath:
-                                      description: Path of the field, for example `metadata.name` or `status.podIP`.
+                                      description: Path, such as `status.podIP`.
                                       maxLength: 400
                                       minLength: 12
                                       pattern: >-
@@ -4884,24 +5027,22 @@ spec:
                                   - fieldPath
                                   type: object
                                 name:
-                                  description: Name of the variable.
+                                  description: Variable name.
                                   maxLength: 128
                                   minLength: 1
                                   pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                                   type: string
                                 resourceFieldRef:
-                                  description: Request or limit of the container.
+                                  description: Own request or limit.
                                   properties:
                                     divisor:
-                                      description: "Unit of the value, which is rounded up. Default: 1."
+                                      description: "Unit; the value is rounded up. Default: 1."
                                       maxLength: 20
                                       minimum: 0.0
                                       pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
-                                      description: |-
-                                        Request or limit. If the container has none, the value is the amount that the node can
-                                        allocate.
+                                      description: Without such a limit, the value is the node's amount.
                                       enum:
                                       - limits.cpu
                                       - limits.memory
@@ -4912,16 +5053,16 @@ spec:
                                   - resource
                                   type: object
                                 secretKeyRef:
-                                  description: Key of a Secret in the same namespace.
+                                  description: Key of a Secret.
                                   properties:
                                     key:
-                                      description: Key in the Secret or ConfigMap.
+                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the Secret or ConfigMap.
+                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -4932,8 +5073,8 @@ spec:
                                   type: object
                                 value:
                                   description: |-
-                                    Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-                                    Exactly one of `value` and the references must be set.
+                                    Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+                                    references must be set.
                                   maxLength: 32768
                                   type: string
                               required:
@@ -4956,9 +5097,8 @@ spec:
                             pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                             type: string
                           mounts:
-                            description: "Volumes of the pod in this container. Default: none."
+                            description: "Volumes in this container. Default: none."
                             items:
-                              description: Volume in a sidecar or an init container.
                               properties:
                                 path:
                                   description: Absolute path in the container.
@@ -4987,38 +5127,270 @@ spec:
                             minLength: 1
                             pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                             type: string
+                          probes:
+                            description: |-
+                              Probes of the sidecar. Only `exec` reaches a port on 127.0.0.1. Default: none, and later
+                              containers do not wait.
+                            properties:
+                              liveness:
+                                description: "The sidecar is restarted when it fails. Default: none."
+                                properties:
+                                  exec:
+                                    description: Succeeds with exit code 0.
+                                    properties:
+                                      command:
+                                        description: Program and arguments, without a shell.
+                                        items:
+                                          maxLength: 4096
+                                          type: string
+                                        maxItems: 64
+                                        minItems: 1
+                                        type: array
+                                    required:
+                                    - command
+                                    type: object
+                                  failureThreshold:
+                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
+                                    format: int32
+                                    maximum: 1000.0
+                                    minimum: 1.0
+                                    type: integer
+                                  httpGet:
+                                    description: Succeeds with a status from 200 to 399.
+                                    properties:
+                                      path:
+                                        description: Path with an optional query.
+                                        maxLength: 256
+                                        minLength: 1
+                                        pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                        type: string
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - path
+                                    - port
+                                    type: object
+                                  initialDelaySeconds:
+                                    description: "Delay of the first probe. Default: 0."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 0.0
+                                    type: integer
+                                  periodSeconds:
+                                    description: "Time between probes. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                  tcpSocket:
+                                    description: Succeeds with a connection.
+                                    properties:
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - port
+                                    type: object
+                                  timeoutSeconds:
+                                    description: "Time limit. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                type: object
+                                x-kubernetes-validations:
+                                - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                                  rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                              readiness:
+                                description: "The pod is ready only while it succeeds. Default: none."
+                                properties:
+                                  exec:
+                                    description: Succeeds with exit code 0.
+                                    properties:
+                                      command:
+                                        description: Program and arguments, without a shell.
+                                        items:
+                                          maxLength: 4096
+                                          type: string
+                                        maxItems: 64
+                                        minItems: 1
+                                        type: array
+                                    required:
+                                    - command
+                                    type: object
+                                  failureThreshold:
+                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
+                                    format: int32
+                                    maximum: 1000.0
+                                    minimum: 1.0
+                                    type: integer
+                                  httpGet:
+                                    description: Succeeds with a status from 200 to 399.
+                                    properties:
+                                      path:
+                                        description: Path with an optional query.
+                                        maxLength: 256
+                                        minLength: 1
+                                        pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                        type: string
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - path
+                                    - port
+                                    type: object
+                                  initialDelaySeconds:
+                                    description: "Delay of the first probe. Default: 0."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 0.0
+                                    type: integer
+                                  periodSeconds:
+                                    description: "Time between probes. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                  tcpSocket:
+                                    description: Succeeds with a connection.
+                                    properties:
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - port
+                                    type: object
+                                  timeoutSeconds:
+                                    description: "Time limit. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                type: object
+                                x-kubernetes-validations:
+                                - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                                  rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                              startup:
+                                description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`."
+                                properties:
+                                  exec:
+                                    description: Succeeds with exit code 0.
+                                    properties:
+                                      command:
+                                        description: Program and arguments, without a shell.
+                                        items:
+                                          maxLength: 4096
+                                          type: string
+                                        maxItems: 64
+                                        minItems: 1
+                                        type: array
+                                    required:
+                                    - command
+                                    type: object
+                                  failureThreshold:
+                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
+                                    format: int32
+                                    maximum: 1000.0
+                                    minimum: 1.0
+                                    type: integer
+                                  httpGet:
+                                    description: Succeeds with a status from 200 to 399.
+                                    properties:
+                                      path:
+                                        description: Path with an optional query.
+                                        maxLength: 256
+                                        minLength: 1
+                                        pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                        type: string
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - path
+                                    - port
+                                    type: object
+                                  initialDelaySeconds:
+                                    description: "Delay of the first probe. Default: 0."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 0.0
+                                    type: integer
+                                  periodSeconds:
+                                    description: "Time between probes. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                  tcpSocket:
+                                    description: Succeeds with a connection.
+                                    properties:
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - port
+                                    type: object
+                                  timeoutSeconds:
+                                    description: "Time limit. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                type: object
+                                x-kubernetes-validations:
+                                - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                                  rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                            type: object
                           resources:
                             description: "CPU and memory. Default: none."
                             properties:
                               limits:
-                                description: |-
-                                  Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                                  memory limit. Default: none.
+                                description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                                 properties:
                                   cpu:
-                                    description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
-                                description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                                description: "Amounts that the node reserves. Default: `limits`."
                                 properties:
                                   cpu:
-                                    description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -5040,32 +5412,31 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     tolerations:
-                      description: "Taints that the pods tolerate. Default: none."
+                      description: "Tolerated taints. Default: none."
                       items:
-                        description: Taint that the pods tolerate.
                         properties:
                           effect:
-                            description: "Effect of the taint. Default: all effects."
+                            description: "Effect of the taint. Default: all."
                             enum:
                             - NoSchedule
                             - PreferNoSchedule
                             - NoExecute
                             type: string
                           key:
-                            description: "Key of the taint. Default: all taints."
+                            description: "Key of the taint. Default: all."
                             maxLength: 317
                             minLength: 1
                             pattern: >-
                               ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             type: string
                           operator:
-                            description: "`Equal`: the taint has this `value`. `Exists`: it has any value. Default: `Equal`."
+                            description: "`Exists` matches any value. Default: `Equal`."
                             enum:
                             - Exists
                             - Equal
                             type: string
                           tolerationSeconds:
-                            description: "Seconds for which a pod stays on a node with a `NoExecute` taint. Default: no limit."
+                            description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                             format: int64
                             maximum: 86400.0
                             minimum: 0.0
@@ -5160,9 +5531,7 @@ spec:
                             - size
                             type: object
                           configMap:
-                            description: |-
-                              ConfigMap in the same namespace. A change is released as a new revision. Jobs use it in their
-                              next run.
+                            description: ConfigMap with the files. A change is released as a new revision.
                             properties:
                               executable:
                                 description: "Whether the files can be run as programs. Default: false."
@@ -5222,9 +5591,7 @@ spec:
                                 x-kubernetes-int-or-string: true
                             type: object
                           secret:
-                            description: |-
-                              Secret in the same namespace. A change is released as a new revision. Jobs use it in their
-                              next run.
+                            description: Secret with the files. A change is released as a new revision.
                             properties:
                               executable:
                                 description: "Whether the files can be run as programs. Default: false."
@@ -5299,25 +5666,21 @@ spec:
                         rule: duration(self) >= duration('1s') && duration(self) <= duration('10m')
                     env:
                       description: |-
-                        Environment variables. They override those of `envFrom` and `uses`. A change of a referenced
-                        Secret or ConfigMap is released as a new revision. Jobs use it in their next run. Default:
-                        none.
+                        Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
+                        ConfigMap is released as a new revision. Default: none.
                       items:
-                        description: |-
-                          Environment variable with exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`
-                          and `resourceFieldRef`.
                         properties:
                           configMapKeyRef:
-                            description: Key of a ConfigMap in the same namespace.
+                            description: Key of a ConfigMap.
                             properties:
                               key:
-                                description: Key in the Secret or ConfigMap.
+                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the Secret or ConfigMap.
+                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -5330,7 +5693,7 @@ spec:
                             description: Field of the pod.
                             properties:
                               fieldPath:
-                                description: Path of the field, for example `metadata.name` or `status.podIP`.
+                                description: Path, such as `status.podIP`.
                                 maxLength: 400
                                 minLength: 12
                                 pattern: >-
@@ -5340,24 +5703,22 @@ spec:
                             - fieldPath
                             type: object
                           name:
-                            description: Name of the variable.
+                            description: Variable name.
                             maxLength: 128
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           resourceFieldRef:
-                            description: Request or limit of the container.
+                            description: Own request or limit.
                             properties:
                               divisor:
-                                description: "Unit of the value, which is rounded up. Default: 1."
+                                description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                               resource:
-                                description: |-
-                                  Request or limit. If the container has none, the value is the amount that the node can
-                                  allocate.
+                                description: Without such a limit, the value is the node's amount.
                                 enum:
                                 - limits.cpu
                                 - limits.memory
@@ -5368,16 +5729,16 @@ spec:
                             - resource
                             type: object
                           secretKeyRef:
-                            description: Key of a Secret in the same namespace.
+                            description: Key of a Secret.
                             properties:
                               key:
-                                description: Key in the Secret or ConfigMap.
+                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the Secret or ConfigMap.
+                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -5388,8 +5749,8 @@ spec:
                             type: object
                           value:
                             description: |-
-                              Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-                              Exactly one of `value` and the references must be set.
+                              Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+                              references must be set.
                             maxLength: 32768
                             type: string
                         required:
@@ -5410,7 +5771,6 @@ spec:
                         Secrets and ConfigMaps whose keys become environment variables. Later entries override
                         earlier ones. Default: none.
                       items:
-                        description: "Secret or ConfigMap: exactly one of `secretRef` and `configMapRef`."
                         properties:
                           configMapRef:
                             description: ConfigMap in the same namespace.
@@ -5495,9 +5855,8 @@ spec:
                       pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                       type: string
                     imagePullSecrets:
-                      description: "Secrets with the credentials of private registries. Default: none."
+                      description: "Secrets for private registries. Default: none."
                       items:
-                        description: Reference to an object in the same namespace.
                         properties:
                           name:
                             description: Name of the object.
@@ -5515,10 +5874,9 @@ spec:
                       x-kubernetes-list-type: map
                     initContainers:
                       description: |-
-                        Containers that must succeed one after another before the main container starts. Default:
-                        none.
+                        Containers that must succeed one after another before the main container starts. They have
+                        the variables and files of `uses`. Default: none.
                       items:
-                        description: Sidecar or init container. It has the variables and files of `uses`.
                         properties:
                           args:
                             description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -5537,21 +5895,18 @@ spec:
                           env:
                             description: "Environment variables. Default: none."
                             items:
-                              description: |-
-                                Environment variable with exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`
-                                and `resourceFieldRef`.
                               properties:
                                 configMapKeyRef:
-                                  description: Key of a ConfigMap in the same namespace.
+                                  description: Key of a ConfigMap.
                                   properties:
                                     key:
-                                      description: Key in the Secret or ConfigMap.
+                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the Secret or ConfigMap.
+                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -5564,7 +5919,7 @@ spec:
                                   description: Field of the pod.
                                   properties:
                                     fieldPath:
-                                      description: Path of the field, for example `metadata.name` or `status.podIP`.
+                                      description: Path, such as `status.podIP`.
                                       maxLength: 400
                                       minLength: 12
                                       pattern: >-
@@ -5574,24 +5929,22 @@ spec:
                                   - fieldPath
                                   type: object
                                 name:
-                                  description: Name of the variable.
+                                  description: Variable name.
                                   maxLength: 128
                                   minLength: 1
                                   pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                                   type: string
                                 resourceFieldRef:
-                                  description: Request or limit of the container.
+                                  description: Own request or limit.
                                   properties:
                                     divisor:
-                                      description: "Unit of the value, which is rounded up. Default: 1."
+                                      description: "Unit; the value is rounded up. Default: 1."
                                       maxLength: 20
                                       minimum: 0.0
                                       pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
-                                      description: |-
-                                        Request or limit. If the container has none, the value is the amount that the node can
-                                        allocate.
+                                      description: Without such a limit, the value is the node's amount.
                                       enum:
                                       - limits.cpu
                                       - limits.memory
@@ -5602,16 +5955,16 @@ spec:
                                   - resource
                                   type: object
                                 secretKeyRef:
-                                  description: Key of a Secret in the same namespace.
+                                  description: Key of a Secret.
                                   properties:
                                     key:
-                                      description: Key in the Secret or ConfigMap.
+                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the Secret or ConfigMap.
+                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -5622,8 +5975,8 @@ spec:
                                   type: object
                                 value:
                                   description: |-
-                                    Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-                                    Exactly one of `value` and the references must be set.
+                                    Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+                                    references must be set.
                                   maxLength: 32768
                                   type: string
                               required:
@@ -5646,9 +5999,8 @@ spec:
                             pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                             type: string
                           mounts:
-                            description: "Volumes of the pod in this container. Default: none."
+                            description: "Volumes in this container. Default: none."
                             items:
-                              description: Volume in a sidecar or an init container.
                               properties:
                                 path:
                                   description: Absolute path in the container.
@@ -5681,34 +6033,32 @@ spec:
                             description: "CPU and memory. Default: none."
                             properties:
                               limits:
-                                description: |-
-                                  Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                                  memory limit. Default: none.
+                                description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                                 properties:
                                   cpu:
-                                    description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
-                                description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                                description: "Amounts that the node reserves. Default: `limits`."
                                 properties:
                                   cpu:
-                                    description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -5742,11 +6092,11 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Value of the label.
+                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
-                      description: "Labels that a node must have to run the pods. Default: none."
+                      description: "Labels that the node must have. Default: none."
                       maxProperties: 16
                       type: object
                       x-kubernetes-validations:
@@ -5831,34 +6181,32 @@ spec:
                         128Mi memory.
                       properties:
                         limits:
-                          description: |-
-                            Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                            memory limit. Default: none.
+                          description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                           properties:
                             cpu:
-                              description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
-                          description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                          description: "Amounts that the node reserves. Default: `limits`."
                           properties:
                             cpu:
-                              description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -5925,10 +6273,9 @@ spec:
                       type: string
                     sidecars:
                       description: |-
-                        Containers that run beside the main container. They start before the init containers.
-                        Default: none.
+                        Containers that run beside the main container. They start before the init containers, and
+                        have the variables and files of `uses`. Default: none.
                       items:
-                        description: Sidecar or init container. It has the variables and files of `uses`.
                         properties:
                           args:
                             description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -5947,21 +6294,18 @@ spec:
                           env:
                             description: "Environment variables. Default: none."
                             items:
-                              description: |-
-                                Environment variable with exactly one of `value`, `secretKeyRef`, `configMapKeyRef`, `fieldRef`
-                                and `resourceFieldRef`.
                               properties:
                                 configMapKeyRef:
-                                  description: Key of a ConfigMap in the same namespace.
+                                  description: Key of a ConfigMap.
                                   properties:
                                     key:
-                                      description: Key in the Secret or ConfigMap.
+                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the Secret or ConfigMap.
+                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -5974,7 +6318,7 @@ spec:
                                   description: Field of the pod.
                                   properties:
                                     fieldPath:
-                                      description: Path of the field, for example `metadata.name` or `status.podIP`.
+                                      description: Path, such as `status.podIP`.
                                       maxLength: 400
                                       minLength: 12
                                       pattern: >-
@@ -5984,24 +6328,22 @@ spec:
                                   - fieldPath
                                   type: object
                                 name:
-                                  description: Name of the variable.
+                                  description: Variable name.
                                   maxLength: 128
                                   minLength: 1
                                   pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                                   type: string
                                 resourceFieldRef:
-                                  description: Request or limit of the container.
+                                  description: Own request or limit.
                                   properties:
                                     divisor:
-                                      description: "Unit of the value, which is rounded up. Default: 1."
+                                      description: "Unit; the value is rounded up. Default: 1."
                                       maxLength: 20
                                       minimum: 0.0
                                       pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
-                                      description: |-
-                                        Request or limit. If the container has none, the value is the amount that the node can
-                                        allocate.
+                                      description: Without such a limit, the value is the node's amount.
                                       enum:
                                       - limits.cpu
                                       - limits.memory
@@ -6012,16 +6354,16 @@ spec:
                                   - resource
                                   type: object
                                 secretKeyRef:
-                                  description: Key of a Secret in the same namespace.
+                                  description: Key of a Secret.
                                   properties:
                                     key:
-                                      description: Key in the Secret or ConfigMap.
+                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the Secret or ConfigMap.
+                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -6032,8 +6374,8 @@ spec:
                                   type: object
                                 value:
                                   description: |-
-                                    Literal value. `$(NAME)` is replaced by an earlier variable, and `$$` is a dollar sign.
-                                    Exactly one of `value` and the references must be set.
+                                    Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
+                                    references must be set.
                                   maxLength: 32768
                                   type: string
                               required:
@@ -6056,9 +6398,8 @@ spec:
                             pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                             type: string
                           mounts:
-                            description: "Volumes of the pod in this container. Default: none."
+                            description: "Volumes in this container. Default: none."
                             items:
-                              description: Volume in a sidecar or an init container.
                               properties:
                                 path:
                                   description: Absolute path in the container.
@@ -6087,38 +6428,270 @@ spec:
                             minLength: 1
                             pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                             type: string
+                          probes:
+                            description: |-
+                              Probes of the sidecar. Only `exec` reaches a port on 127.0.0.1. Default: none, and later
+                              containers do not wait.
+                            properties:
+                              liveness:
+                                description: "The sidecar is restarted when it fails. Default: none."
+                                properties:
+                                  exec:
+                                    description: Succeeds with exit code 0.
+                                    properties:
+                                      command:
+                                        description: Program and arguments, without a shell.
+                                        items:
+                                          maxLength: 4096
+                                          type: string
+                                        maxItems: 64
+                                        minItems: 1
+                                        type: array
+                                    required:
+                                    - command
+                                    type: object
+                                  failureThreshold:
+                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
+                                    format: int32
+                                    maximum: 1000.0
+                                    minimum: 1.0
+                                    type: integer
+                                  httpGet:
+                                    description: Succeeds with a status from 200 to 399.
+                                    properties:
+                                      path:
+                                        description: Path with an optional query.
+                                        maxLength: 256
+                                        minLength: 1
+                                        pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                        type: string
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - path
+                                    - port
+                                    type: object
+                                  initialDelaySeconds:
+                                    description: "Delay of the first probe. Default: 0."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 0.0
+                                    type: integer
+                                  periodSeconds:
+                                    description: "Time between probes. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                  tcpSocket:
+                                    description: Succeeds with a connection.
+                                    properties:
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - port
+                                    type: object
+                                  timeoutSeconds:
+                                    description: "Time limit. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                type: object
+                                x-kubernetes-validations:
+                                - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                                  rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                              readiness:
+                                description: "The pod is ready only while it succeeds. Default: none."
+                                properties:
+                                  exec:
+                                    description: Succeeds with exit code 0.
+                                    properties:
+                                      command:
+                                        description: Program and arguments, without a shell.
+                                        items:
+                                          maxLength: 4096
+                                          type: string
+                                        maxItems: 64
+                                        minItems: 1
+                                        type: array
+                                    required:
+                                    - command
+                                    type: object
+                                  failureThreshold:
+                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
+                                    format: int32
+                                    maximum: 1000.0
+                                    minimum: 1.0
+                                    type: integer
+                                  httpGet:
+                                    description: Succeeds with a status from 200 to 399.
+                                    properties:
+                                      path:
+                                        description: Path with an optional query.
+                                        maxLength: 256
+                                        minLength: 1
+                                        pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                        type: string
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - path
+                                    - port
+                                    type: object
+                                  initialDelaySeconds:
+                                    description: "Delay of the first probe. Default: 0."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 0.0
+                                    type: integer
+                                  periodSeconds:
+                                    description: "Time between probes. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                  tcpSocket:
+                                    description: Succeeds with a connection.
+                                    properties:
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - port
+                                    type: object
+                                  timeoutSeconds:
+                                    description: "Time limit. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                type: object
+                                x-kubernetes-validations:
+                                - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                                  rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                              startup:
+                                description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`."
+                                properties:
+                                  exec:
+                                    description: Succeeds with exit code 0.
+                                    properties:
+                                      command:
+                                        description: Program and arguments, without a shell.
+                                        items:
+                                          maxLength: 4096
+                                          type: string
+                                        maxItems: 64
+                                        minItems: 1
+                                        type: array
+                                    required:
+                                    - command
+                                    type: object
+                                  failureThreshold:
+                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
+                                    format: int32
+                                    maximum: 1000.0
+                                    minimum: 1.0
+                                    type: integer
+                                  httpGet:
+                                    description: Succeeds with a status from 200 to 399.
+                                    properties:
+                                      path:
+                                        description: Path with an optional query.
+                                        maxLength: 256
+                                        minLength: 1
+                                        pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                        type: string
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - path
+                                    - port
+                                    type: object
+                                  initialDelaySeconds:
+                                    description: "Delay of the first probe. Default: 0."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 0.0
+                                    type: integer
+                                  periodSeconds:
+                                    description: "Time between probes. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                  tcpSocket:
+                                    description: Succeeds with a connection.
+                                    properties:
+                                      port:
+                                        description: Port of the sidecar.
+                                        format: int32
+                                        maximum: 65535.0
+                                        minimum: 1.0
+                                        type: integer
+                                    required:
+                                    - port
+                                    type: object
+                                  timeoutSeconds:
+                                    description: "Time limit. Default: 2."
+                                    format: int32
+                                    maximum: 3600.0
+                                    minimum: 1.0
+                                    type: integer
+                                type: object
+                                x-kubernetes-validations:
+                                - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                                  rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                            type: object
                           resources:
                             description: "CPU and memory. Default: none."
                             properties:
                               limits:
-                                description: |-
-                                  Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                                  memory limit. Default: none.
+                                description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                                 properties:
                                   cpu:
-                                    description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
-                                description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                                description: "Amounts that the node reserves. Default: `limits`."
                                 properties:
                                   cpu:
-                                    description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -6165,32 +6738,31 @@ spec:
                       - rabbitmq
                       type: object
                     tolerations:
-                      description: "Taints that the pods tolerate. Default: none."
+                      description: "Tolerated taints. Default: none."
                       items:
-                        description: Taint that the pods tolerate.
                         properties:
                           effect:
-                            description: "Effect of the taint. Default: all effects."
+                            description: "Effect of the taint. Default: all."
                             enum:
                             - NoSchedule
                             - PreferNoSchedule
                             - NoExecute
                             type: string
                           key:
-                            description: "Key of the taint. Default: all taints."
+                            description: "Key of the taint. Default: all."
                             maxLength: 317
                             minLength: 1
                             pattern: >-
                               ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             type: string
                           operator:
-                            description: "`Equal`: the taint has this `value`. `Exists`: it has any value. Default: `Equal`."
+                            description: "`Exists` matches any value. Default: `Equal`."
                             enum:
                             - Exists
                             - Equal
                             type: string
                           tolerationSeconds:
-                            description: "Seconds for which a pod stays on a node with a `NoExecute` taint. Default: no limit."
+                            description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                             format: int64
                             maximum: 86400.0
                             minimum: 0.0
@@ -6261,9 +6833,7 @@ spec:
                             - size
                             type: object
                           configMap:
-                            description: |-
-                              ConfigMap in the same namespace. A change is released as a new revision. Jobs use it in their
-                              next run.
+                            description: ConfigMap with the files. A change is released as a new revision.
                             properties:
                               executable:
                                 description: "Whether the files can be run as programs. Default: false."
@@ -6323,9 +6893,7 @@ spec:
                                 x-kubernetes-int-or-string: true
                             type: object
                           secret:
-                            description: |-
-                              Secret in the same namespace. A change is released as a new revision. Jobs use it in their
-                              next run.
+                            description: Secret with the files. A change is released as a new revision.
                             properties:
                               executable:
                                 description: "Whether the files can be run as programs. Default: false."
@@ -6701,13 +7269,17 @@ spec:
                             type: string
                           phase:
                             description: |-
-                              State of the run. `Waiting`: it starts when the components in `uses` are ready and the
-                              previous run has ended.
+                              State of the run. `Waiting`: its program has not started. `Cancelled`: its Job was deleted
+                              before it had a result.
                             enum:
                             - Waiting
                             - Running
                             - Succeeded
                             - Failed
+                            - Cancelled
+                            type: string
+                          request:
+                            description: Request for a run by hand. Absent for other runs.
                             type: string
                           revision:
                             description: Hash of the job's spec for this run.

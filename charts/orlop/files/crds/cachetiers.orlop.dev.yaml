@@ -110,9 +110,8 @@ spec:
                 - Delete
                 type: string
               imagePullSecrets:
-                description: "Secrets with the credentials of private registries. Default: none."
+                description: "Secrets for private registries. Default: none."
                 items:
-                  description: Reference to an object in the same namespace.
                   properties:
                     name:
                       description: Name of the object.
@@ -130,11 +129,11 @@ spec:
                 x-kubernetes-list-type: map
               nodeSelector:
                 additionalProperties:
-                  description: Value of the label.
+                  description: Label value.
                   maxLength: 63
                   pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                   type: string
-                description: "Labels that a node must have to run the pods. Default: none."
+                description: "Labels that the node must have. Default: none."
                 maxProperties: 16
                 type: object
                 x-kubernetes-validations:
@@ -186,34 +185,32 @@ spec:
                       and a memory limit of 384Mi plus the near cache.
                     properties:
                       limits:
-                        description: |-
-                          Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                          memory limit. Default: none.
+                        description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                         properties:
                           cpu:
-                            description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
-                        description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                        description: "Amounts that the node reserves. Default: `limits`."
                         properties:
                           cpu:
-                            description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -227,32 +224,31 @@ spec:
                       rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                 type: object
               tolerations:
-                description: "Taints that the pods tolerate. Default: none."
+                description: "Tolerated taints. Default: none."
                 items:
-                  description: Taint that the pods tolerate.
                   properties:
                     effect:
-                      description: "Effect of the taint. Default: all effects."
+                      description: "Effect of the taint. Default: all."
                       enum:
                       - NoSchedule
                       - PreferNoSchedule
                       - NoExecute
                       type: string
                     key:
-                      description: "Key of the taint. Default: all taints."
+                      description: "Key of the taint. Default: all."
                       maxLength: 317
                       minLength: 1
                       pattern: >-
                         ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                       type: string
                     operator:
-                      description: "`Equal`: the taint has this `value`. `Exists`: it has any value. Default: `Equal`."
+                      description: "`Exists` matches any value. Default: `Equal`."
                       enum:
                       - Exists
                       - Equal
                       type: string
                     tolerationSeconds:
-                      description: "Seconds for which a pod stays on a node with a `NoExecute` taint. Default: no limit."
+                      description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                       format: int64
                       maximum: 86400.0
                       minimum: 0.0
@@ -325,34 +321,32 @@ spec:
                       `memory`.
                     properties:
                       limits:
-                        description: |-
-                          Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                          memory limit. Default: none.
+                        description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                         properties:
                           cpu:
-                            description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
-                        description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                        description: "Amounts that the node reserves. Default: `limits`."
                         properties:
                           cpu:
-                            description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$

@@ -63,9 +63,8 @@ spec:
                 - secretName
                 type: object
               imagePullSecrets:
-                description: "Secrets with the credentials of private registries. Default: none."
+                description: "Secrets for private registries. Default: none."
                 items:
-                  description: Reference to an object in the same namespace.
                   properties:
                     name:
                       description: Name of the object.
@@ -83,11 +82,11 @@ spec:
                 x-kubernetes-list-type: map
               nodeSelector:
                 additionalProperties:
-                  description: Value of the label.
+                  description: Label value.
                   maxLength: 63
                   pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                   type: string
-                description: "Labels that a node must have to run the pods. Default: none."
+                description: "Labels that the node must have. Default: none."
                 maxProperties: 16
                 type: object
                 x-kubernetes-validations:
@@ -114,34 +113,32 @@ spec:
                       Default: no requests and limits, and buffers for 512Mi memory.
                     properties:
                       limits:
-                        description: |-
-                          Maximum CPU and memory. The container is throttled at its CPU limit and killed above its
-                          memory limit. Default: none.
+                        description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                         properties:
                           cpu:
-                            description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
-                        description: "CPU and memory that the node reserves. Default: the same as `limits`."
+                        description: "Amounts that the node reserves. Default: `limits`."
                         properties:
                           cpu:
-                            description: "CPU cores, for example `2` or `500m`. Default: none, or the limit for a request."
+                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, for example `128Mi` or `1Gi`. Default: none, or the limit for a request."
+                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -176,32 +173,31 @@ spec:
                 - message: "`storage` of an existing database cannot be changed; create another database"
                   rule: "quantity(has(self.storage) ? string(self.storage) : '1Gi').compareTo(quantity(has(oldSelf.storage) ? string(oldSelf.storage) : '1Gi')) == 0"
               tolerations:
-                description: "Taints that the pods tolerate. Default: none."
+                description: "Tolerated taints. Default: none."
                 items:
-                  description: Taint that the pods tolerate.
                   properties:
                     effect:
-                      description: "Effect of the taint. Default: all effects."
+                      description: "Effect of the taint. Default: all."
                       enum:
                       - NoSchedule
                       - PreferNoSchedule
                       - NoExecute
                       type: string
                     key:
-                      description: "Key of the taint. Default: all taints."
+                      description: "Key of the taint. Default: all."
                       maxLength: 317
                       minLength: 1
                       pattern: >-
                         ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                       type: string
                     operator:
-                      description: "`Equal`: the taint has this `value`. `Exists`: it has any value. Default: `Equal`."
+                      description: "`Exists` matches any value. Default: `Equal`."
                       enum:
                       - Exists
                       - Equal
                       type: string
                     tolerationSeconds:
-                      description: "Seconds for which a pod stays on a node with a `NoExecute` taint. Default: no limit."
+                      description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                       format: int64
                       maximum: 86400.0
                       minimum: 0.0

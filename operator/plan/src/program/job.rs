@@ -3,14 +3,14 @@
 //! The pod template of a Job cannot be changed. So a changed template means a Job with another
 //! name, or the template is stored with the revision and does not change.
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::{
     api::{
         batch::v1::{
             Job, JobCondition, JobSpec, PodFailurePolicy, PodFailurePolicyOnPodConditionsPattern,
             PodFailurePolicyRule,
         },
-        core::v1::{Pod, PodTemplateSpec},
+        core::v1::{ContainerStatus, Pod, PodTemplateSpec},
     },
     apimachinery::pkg::apis::meta::v1::Time,
 };
@@ -28,6 +28,10 @@ use crate::{
 
 /// Condition of a pod that a node drain, a preemption or a lost node ends.
 const DISRUPTED: &str = "DisruptionTarget";
+
+/// Time after which a pending pod counts as unable to start, even if its status names no cause. A
+/// volume whose Secret is missing looks like a normal start, which takes seconds.
+const LATE_AFTER: SignedDuration = SignedDuration::from_mins(1);
 
 /// A Job that fails after this number of failed attempts.
 pub(crate) fn spec(template: PodTemplateSpec, attempts: i32, timeout: Duration) -> JobSpec {
@@ -100,10 +104,38 @@ pub(crate) fn last_failure(job: &Job, observed: &Observed) -> Option<String> {
 pub(crate) fn is_running(job: &Job, observed: &Observed) -> bool {
     let status = job.status.as_ref();
     let is_ready = status.and_then(|status| status.ready) > Some(0);
-    let result = condition(job, "Complete").or(condition(job, "Failed"));
     let mut pods = pods(job, observed).peekable();
     let will_have_pods = pods.peek().is_none() && !is_suspended(job) && !is_rejected(job, observed);
-    result.is_none() && (is_ready || will_have_pods || pods.any(may_run))
+    !is_finished(job) && (is_ready || will_have_pods || pods.any(may_run))
+}
+
+/// Whether the Job can come to its result without a change. Unlike [`is_running`], it is true
+/// between two attempts, and false for a pod that is pending for too long.
+pub(crate) fn is_in_progress(job: &Job, observed: &Observed, now: Timestamp) -> bool {
+    let is_alive = |pod: &&Pod| phase(pod) != Some("Failed");
+    let (alive, failed): (Vec<_>, Vec<_>) = pods(job, observed).partition(is_alive);
+    if alive.is_empty() && !failed.is_empty() {
+        return is_active(job) && !failed.into_iter().all(had_start_error);
+    }
+    let is_stuck = |pod: &&Pod| is_late(pod, now) && !is_initializing(pod, job);
+    is_running(job, observed) && (alive.is_empty() || !alive.iter().all(is_stuck))
+}
+
+/// Whether the main container or an init container of the Job has run.
+pub(crate) fn has_started(job: &Job, observed: &Observed) -> bool {
+    pods(job, observed).any(|pod| {
+        matches!(phase(pod), Some("Running" | "Succeeded" | "Failed")) || is_initializing(pod, job)
+    })
+}
+
+/// Whether the Job has a result.
+pub(crate) fn is_finished(job: &Job) -> bool {
+    condition(job, "Complete").is_some() || condition(job, "Failed").is_some()
+}
+
+/// Whether the Job may have pods, now or later.
+pub(crate) fn is_active(job: &Job) -> bool {
+    !is_finished(job) && !is_suspended(job)
 }
 
 pub(crate) fn is_suspended(job: &Job) -> bool {
@@ -116,7 +148,7 @@ fn is_rejected(job: &Job, observed: &Observed) -> bool {
     !observed.events_of(&name(job)).refusals.is_empty()
 }
 
-fn name(job: &Job) -> ObjectName {
+pub(crate) fn name(job: &Job) -> ObjectName {
     let name = job.metadata.name.as_deref().unwrap_or_default();
     ObjectName::new(Kind::Job, name)
 }
@@ -127,10 +159,12 @@ pub(crate) fn blocking_cause(job: &Job, observed: &Observed, now: Timestamp) -> 
     diagnosis::diagnose(None, &pods, &observed.events_of(&name(job)), now)
 }
 
-/// Whether the Job runs, but has no pod yet. Events show whether its pods are refused.
-pub(crate) fn lacks_pods(job: &Job, observed: &Observed) -> bool {
-    let has_ended = condition(job, "Complete").or(condition(job, "Failed"));
-    has_ended.is_none() && !is_suspended(job) && pods(job, observed).next().is_none()
+/// Whether the state of the Job can change without an event of a watch: it has no pod yet, so that
+/// Kubernetes events show whether its pods are refused, or its pod can become late.
+pub(crate) fn is_starting(job: &Job, observed: &Observed, now: Timestamp) -> bool {
+    let mut pods = pods(job, observed).peekable();
+    is_active(job)
+        && (pods.peek().is_none() || pods.any(|pod| is_pending(pod) && !is_late(pod, now)))
 }
 
 /// Whether the image needs a numeric user, which the template of the Job does not have.
@@ -140,7 +174,7 @@ pub(crate) fn lacks_user(job: &Job, observed: &Observed) -> bool {
 
 /// Whether the pod may run now, start soon, or have succeeded. The state of a pod on a lost node is
 /// unknown.
-fn may_run(pod: &Pod) -> bool {
+pub(crate) fn may_run(pod: &Pod) -> bool {
     match phase(pod) {
         Some("Failed") => false,
         Some("Pending") => !is_blocked(pod),
@@ -151,15 +185,64 @@ fn may_run(pod: &Pod) -> bool {
 /// Whether a pending pod cannot start without a change from outside.
 fn is_blocked(pod: &Pod) -> bool {
     const STARTING: [&str; 2] = ["ContainerCreating", "PodInitializing"];
-    let containers = pod.status.iter().flat_map(|it| &it.container_statuses);
-    let mut waiting = containers.flatten().filter_map(|container| {
-        let waiting = container.state.as_ref()?.waiting.as_ref()?;
-        waiting.reason.as_deref()
-    });
+    // Containers start in their order, so those before a running one block nothing.
+    let next = init_containers(pod).iter().rev();
+    let next = next.take_while(|container| !runs(container));
+    let main = pod.status.iter().flat_map(|it| &it.container_statuses);
+    let mut waiting = next.chain(main.flatten()).filter_map(diagnosis::waiting);
     let conditions = pod.status.iter().flat_map(|it| &it.conditions);
     let mut conditions = conditions.flatten();
-    waiting.any(|reason| !STARTING.contains(&reason))
+    let mut before = init_containers(pod).iter();
+    waiting.any(|(reason, _)| !reason.is_empty() && !STARTING.contains(&reason))
         || conditions.any(|it| it.type_ == "PodScheduled" && it.status == "False")
+        || before.any(|it| it.restart_count > 0 && is_probed_at_start(it))
+}
+
+/// Whether the pod is still pending after [`LATE_AFTER`].
+fn is_late(pod: &Pod, now: Timestamp) -> bool {
+    let created = pod.metadata.creation_timestamp.as_ref();
+    is_pending(pod) && created.is_some_and(|created| now.duration_since(created.0) > LATE_AFTER)
+}
+
+fn is_pending(pod: &Pod) -> bool {
+    phase(pod) == Some("Pending")
+}
+
+/// Whether an init container runs that is no sidecar.
+fn is_initializing(pod: &Pod, job: &Job) -> bool {
+    let mut containers = init_containers(pod).iter();
+    containers.any(|container| runs(container) && !is_sidecar(container, job))
+}
+
+/// Whether the runtime could not start the command, for example because the image does not have it.
+fn had_start_error(pod: &Pod) -> bool {
+    let main = pod.status.iter().flat_map(|it| &it.container_statuses);
+    let containers = main.flatten().chain(init_containers(pod));
+    let mut ends = containers.filter_map(|it| it.state.as_ref()?.terminated.as_ref());
+    ends.any(|ended| ended.reason.as_deref() == Some("StartError"))
+}
+
+/// Sidecars and init containers, in the order of their start.
+fn init_containers(pod: &Pod) -> &[ContainerStatus] {
+    let status = pod.status.as_ref();
+    let containers = status.and_then(|it| it.init_container_statuses.as_deref());
+    containers.unwrap_or_default()
+}
+
+fn is_sidecar(container: &ContainerStatus, job: &Job) -> bool {
+    let pod = job.spec.iter().flat_map(|it| &it.template.spec);
+    let mut declared = pod.flat_map(|pod| &pod.init_containers).flatten();
+    declared.any(|it| it.name == container.name && it.restart_policy.is_some())
+}
+
+fn runs(container: &ContainerStatus) -> bool {
+    let state = container.state.as_ref();
+    state.is_some_and(|state| state.running.is_some())
+}
+
+/// Whether the container runs but has not passed its startup probe.
+fn is_probed_at_start(container: &ContainerStatus) -> bool {
+    runs(container) && container.started == Some(false)
 }
 
 fn is_disrupted(pod: &Pod) -> bool {

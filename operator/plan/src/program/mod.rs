@@ -99,13 +99,14 @@ fn further(program: &Program<'_>, declared: &FurtherContainer) -> Container {
         env,
         resources,
         mounts,
+        probes,
     } = declared;
     let volumes = &program.extensions.volumes;
     let mounts = mounts
         .iter()
         .filter_map(|Mount { volume, path }| volumes::mount(volumes, volume, path));
     let mounts = program.bindings.mounts.iter().cloned().chain(mounts);
-    Container {
+    let container = Container {
         name: name.clone(),
         image: Some(image.clone()),
         command: non_empty(command.clone()),
@@ -115,7 +116,9 @@ fn further(program: &Program<'_>, declared: &FurtherContainer) -> Container {
         volume_mounts: non_empty(mounts.collect()),
         security_context: Some(pods::restricted_container()),
         ..pods::container()
-    }
+    };
+    // Only the schema of a sidecar has probes.
+    probes::probed_sidecar(container, &probes.clone().unwrap_or_default())
 }
 
 /// Checks what the schema does not: names of containers and volumes, and the number of replicas

@@ -1,4 +1,4 @@
-//! Probes of the main container.
+//! Probes of the main container and of sidecars.
 
 use k8s_openapi::{
     api::core::v1::{Container, ExecAction, HTTPGetAction, Probe, TCPSocketAction},
@@ -16,10 +16,13 @@ const STARTUP_PERIOD_SECS_MAX: i32 = 10;
 /// Adds the probes to a container. `port` is the name of the port that they use by default.
 pub(crate) fn probed(container: Container, probes: &spec::Probes, port: &str) -> Container {
     let spec::Probes {
-        startup: _,
+        startup: declared,
         readiness,
         liveness,
     } = probes;
+    // `liveness` must not stop a container before it was ready once. Without `liveness`, nothing
+    // stops it.
+    let ready = liveness.as_ref().map(|it| readiness.as_ref().unwrap_or(it));
     let probe = |declared: &spec::Probe| probe(declared, port);
     let readiness = readiness
         .as_ref()
@@ -27,15 +30,33 @@ pub(crate) fn probed(container: Container, probes: &spec::Probes, port: &str) ->
     Container {
         readiness_probe: Some(readiness),
         liveness_probe: liveness.as_ref().map(probe),
-        startup_probe: startup(probes).as_ref().map(probe),
+        startup_probe: startup(declared.as_ref(), ready).as_ref().map(probe),
         ..container
     }
 }
 
-/// Without a declared probe, `liveness` must not stop a container before it was ready once. Without
-/// `liveness`, nothing stops it.
-fn startup(probes: &spec::Probes) -> Option<spec::Probe> {
-    if let Some(declared) = &probes.startup {
+/// Adds the probes to a sidecar. The kubelet delays the later containers only for a startup probe,
+/// so a sidecar with any probe gets one.
+pub(super) fn probed_sidecar(container: Container, probes: &spec::SidecarProbes) -> Container {
+    let spec::SidecarProbes {
+        startup: declared,
+        readiness,
+        liveness,
+    } = probes;
+    let ready = readiness.as_ref().or(liveness.as_ref());
+    // The schema requires the ports of a sidecar.
+    let probe = |declared: &spec::Probe| probe(declared, "");
+    Container {
+        readiness_probe: readiness.as_ref().map(probe),
+        liveness_probe: liveness.as_ref().map(probe),
+        startup_probe: startup(declared.as_ref(), ready).as_ref().map(probe),
+        ..container
+    }
+}
+
+/// The `declared` startup probe, or else one that waits until `ready` has succeeded once.
+fn startup(declared: Option<&spec::Probe>, ready: Option<&spec::Probe>) -> Option<spec::Probe> {
+    if let Some(declared) = declared {
         let period = declared.period_seconds.unwrap_or(PERIOD_SECS);
         let failures = declared.failure_threshold;
         return Some(spec::Probe {
@@ -43,8 +64,7 @@ fn startup(probes: &spec::Probes) -> Option<spec::Probe> {
             ..declared.clone()
         });
     }
-    let liveness = probes.liveness.as_ref()?;
-    let ready = probes.readiness.as_ref().unwrap_or(liveness);
+    let ready = ready?;
     let period = ready.period_seconds.unwrap_or(PERIOD_SECS);
     let period = period.clamp(1, STARTUP_PERIOD_SECS_MAX);
     Some(spec::Probe {

@@ -179,6 +179,36 @@ fn liveness_does_not_judge_a_container_that_starts() {
 }
 
 #[test]
+fn later_containers_wait_for_a_sidecar_with_any_probe() {
+    let sidecar = |probes: Value| {
+        let sidecar = json!({"name": "proxy", "image": "acme/proxy:1", "probes": probes});
+        rendered(&json!({}), &json!({"sidecars": [sidecar]}))["initContainers"][0].take()
+    };
+    let listens = json!({"port": 5432});
+    for (declared, others) in [
+        ("startup", &["readiness", "liveness"][..]),
+        ("readiness", &["liveness"]),
+        ("liveness", &["readiness"]),
+    ] {
+        let sidecar = sidecar(json!({declared: {"tcpSocket": listens}}));
+        assert_eq!(sidecar["startupProbe"]["tcpSocket"], listens, "{declared}");
+        assert_eq!(sidecar["startupProbe"]["failureThreshold"], 300);
+        assert_eq!(sidecar[format!("{declared}Probe")]["tcpSocket"], listens);
+        for other in others {
+            assert_eq!(sidecar.get(format!("{other}Probe")), None, "{declared}");
+        }
+    }
+    assert_eq!(sidecar(Value::Null).get("startupProbe"), None);
+}
+
+/// The hash of a revision covers this JSON.
+#[test]
+fn a_sidecar_without_probes_is_stored_without_the_field() {
+    let declared = json!({"sidecars": [{"name": "proxy", "image": "acme/proxy:1"}]});
+    assert_eq!(json!(extensions_of(&declared)), declared);
+}
+
+#[test]
 fn contradictions_within_a_pod_are_refused() {
     let container = |name: &str| json!({"name": name, "image": "acme/tool:1"});
     let mut unknown = container("tool");

@@ -1,5 +1,9 @@
 //! Jobs of an application: their schedules, their runs, and the record of both.
 
+mod by_hand;
+mod changes;
+mod volumes;
+
 use jiff::Timestamp;
 use k8s_openapi::{
     api::{
@@ -25,6 +29,9 @@ struct Application {
     platform: AppPlatform,
     objects: Vec<Object>,
     pods: Vec<Pod>,
+    /// Everything else that a pass reads.
+    further: Observed,
+    now: Timestamp,
     /// Version of the last write, and the second of the creation of an object.
     version: u64,
 }
@@ -44,6 +51,8 @@ impl Application {
             platform: serde_json::from_value(platform).unwrap(),
             objects: Vec::new(),
             pods: Vec::new(),
+            further: Observed::default(),
+            now: at("12:00"),
             version: 1,
         };
         application.reconcile();
@@ -65,9 +74,9 @@ impl Application {
             let observed = Observed {
                 children: self.objects.clone(),
                 pods: self.pods.clone(),
-                ..Observed::default()
+                ..self.further.clone()
             };
-            let plan = plan(&self.platform, &observed, &settings, Timestamp::UNIX_EPOCH);
+            let plan = plan(&self.platform, &observed, &settings, self.now);
             let is_settled =
                 plan.writes.is_empty() && self.platform.status.as_ref() == Some(&plan.status);
             self.platform.status = Some(plan.status);
@@ -99,8 +108,10 @@ impl Application {
             before.metadata().creation_timestamp.clone()
         });
         object.metadata_mut().creation_timestamp = created;
-        if let (Object::Job(job), Some(Object::Job(before))) = (object, before) {
-            job.status = before.status;
+        match (object, before) {
+            (Object::Job(job), Some(Object::Job(before))) => job.status = before.status,
+            (Object::CronJob(job), Some(Object::CronJob(before))) => job.status = before.status,
+            _ => (),
         }
     }
 
@@ -152,8 +163,13 @@ impl Application {
             .collect()
     }
 
-    /// Adds a run that the CronJob starts.
+    /// Adds the Job that the CronJob creates now.
     fn run_schedule(&mut self, name: &str) {
+        self.run_schedule_for(name, self.now);
+    }
+
+    /// Adds the Job that the CronJob creates for this time of its schedule.
+    fn run_schedule_for(&mut self, name: &str, due: Timestamp) {
         let cron_job = self.cron_job();
         let template = cron_job.spec.job_template.clone();
         let mut job = Job {
@@ -169,11 +185,48 @@ impl Application {
             ..OwnerReference::default()
         }]);
         job.metadata.name = Some(name.to_owned());
+        let annotations = job.metadata.annotations.get_or_insert_default();
+        let scheduled = "batch.kubernetes.io/cronjob-scheduled-timestamp";
+        annotations.insert(scheduled.to_owned(), due.to_string());
         self.apply(Write::Create(job.into()));
+        for object in &mut self.objects {
+            if let Object::CronJob(cron_job) = object {
+                cron_job.status.get_or_insert_default().last_schedule_time = Some(Time(due));
+            }
+        }
+        self.reconcile();
+    }
+
+    /// Whether the CronJob leaves the start of its Jobs to the operator.
+    fn is_held(&self) -> bool {
+        let job = self.cron_job().spec.job_template.spec.as_ref();
+        job.unwrap().suspend == Some(true)
+    }
+
+    /// Asks for a run like `orlop job run`. Returns the name of its Job.
+    fn request(&mut self, text: &str) -> String {
+        let request = JobRun::request_prefix(&self.platform.metadata) + text;
+        let annotations = self.platform.metadata.annotations.get_or_insert_default();
+        annotations.insert(JobRun::request_annotation("import"), request.clone());
+        self.reconcile();
+        let mut runs = self.component().runs.iter();
+        let run = runs.find(|run| run.request.as_ref() == Some(&request));
+        run.unwrap().name.clone()
+    }
+
+    /// Adds a pod of the Job whose program runs.
+    fn run(&mut self, job: &str) {
+        self.add_pod(job, "Running", &json!({"running": {}}));
+        self.reconcile();
     }
 
     /// Adds a pod of the Job.
     fn add_pod(&mut self, job: &str, phase: &str, state: &Value) {
+        let status = json!({"phase": phase, "containerStatuses": [container("import", state)]});
+        self.add_pod_with(job, status);
+    }
+
+    fn add_pod_with(&mut self, job: &str, status: Value) {
         let mut jobs = self.jobs().into_iter();
         let job = jobs.find(|it| it.metadata.name.as_deref() == Some(job));
         let job = job.unwrap();
@@ -182,11 +235,7 @@ impl Application {
         let labels = metadata.labels.get_or_insert_default();
         let uid = job.metadata.uid.clone().unwrap();
         labels.insert(labels::JOB_UID.to_owned(), uid);
-        let container = json!({
-            "name": "import", "image": "acme/shop:1", "imageID": "", "ready": false,
-            "restartCount": 0, "state": state,
-        });
-        let status = json!({"phase": phase, "containerStatuses": [container]});
+        metadata.creation_timestamp = Some(Time(self.now));
         self.pods.push(Pod {
             metadata,
             status: serde_json::from_value(status).unwrap(),
@@ -196,6 +245,9 @@ impl Application {
 
     /// Ends a Job with the condition `Complete` or `Failed`.
     fn end(&mut self, name: &str, condition: &str) {
+        let uid = format!("uid of Job/{name}");
+        let is_other = |pod: &Pod| pod.metadata.labels.as_ref().unwrap()[labels::JOB_UID] != uid;
+        self.pods.retain(is_other);
         if condition == "Failed" {
             let ended = json!({"exitCode": 3, "message": "no such feed"});
             self.add_pod(name, "Failed", &json!({"terminated": ended}));
@@ -239,6 +291,27 @@ impl Application {
         let mut conditions = status.conditions.iter();
         conditions.any(|it| it.type_ == "Ready" && it.status == "True")
     }
+}
+
+/// A time of the day of the tests, such as `12:00`.
+fn at(time: &str) -> Timestamp {
+    format!("2026-01-01T{time}:00Z").parse().unwrap()
+}
+
+/// Status of a container.
+fn container(name: &str, state: &Value) -> Value {
+    json!({
+        "name": name, "image": "acme/shop:1", "imageID": "", "ready": false, "restartCount": 0,
+        "state": state,
+    })
+}
+
+/// A job with a schedule and these further fields.
+fn scheduled(fields: &Value) -> Value {
+    let mut job = json!({"name": "import", "image": "acme/shop:1", "schedule": "0 * * * *"});
+    let further = fields.as_object().unwrap().clone();
+    job.as_object_mut().unwrap().extend(further);
+    job
 }
 
 fn single(command: &str) -> Value {
@@ -306,6 +379,8 @@ fn a_job_without_a_schedule_runs_once_for_each_change() {
     assert_eq!(application.started(), [&*second[0], &*first]);
 
     application.declare(&json!([]));
+    assert_eq!(application.started(), [&*first], "it is still running");
+    application.end(&first, "Complete");
     assert!(application.jobs().is_empty());
 }
 

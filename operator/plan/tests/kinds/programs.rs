@@ -119,7 +119,7 @@ fn a_migration_has_the_files_and_sidecars_of_the_service_but_not_its_disk() {
                 {"name": "data", "path": "/data", "claim": {"size": "1Gi"}},
             ],
             "sidecars": [
-                {"name": "proxy", "image": "acme/proxy:1"},
+                {"name": "proxy", "image": "acme/proxy:1", "probes": {"readiness": {"tcpSocket": {"port": 5432}}}},
                 {"name": "backup", "image": "acme/backup:1", "mounts": [{"volume": "data", "path": "/data"}]},
             ],
             "release": {"migrate": {"args": ["up"]}},
@@ -141,6 +141,8 @@ fn a_migration_has_the_files_and_sidecars_of_the_service_but_not_its_disk() {
     };
     assert_eq!(sidecar["name"], "proxy");
     assert_eq!(sidecar["restartPolicy"], "Always");
+    // The migration starts when the proxy listens.
+    assert_eq!(sidecar["startupProbe"]["tcpSocket"]["port"], 5432);
 }
 
 #[test]

@@ -145,7 +145,30 @@ spec:
       resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
       mounts: [{volume: data, path: /data}]
     - {name: second, image: tools, resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}}
-    sidecars: *containers
+    sidecars: &sidecars
+    - name: proxy
+      image: registry.example/proxy:1
+      command: [/bin/proxy]
+      args: [--all]
+      env: *env
+      resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
+      mounts: [{volume: data, path: /data}]
+      probes:
+        startup: &request
+          httpGet: {path: /ready, port: 9000}
+          initialDelaySeconds: 1
+          periodSeconds: 5
+          timeoutSeconds: 3
+          failureThreshold: 4
+        readiness: *request
+        liveness: *request
+    - name: listener
+      image: tools
+      resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
+      probes: {startup: &connection {tcpSocket: {port: 9001}}, readiness: *connection, liveness: *connection}
+    - name: local
+      image: tools
+      probes: {startup: &program {exec: {command: [/bin/check]}}, readiness: *program, liveness: *program}
     imagePullSecrets: [{name: registry}]
     tolerations: &tolerations
     - {key: dedicated, operator: Equal, effect: NoSchedule}
@@ -223,6 +246,7 @@ spec:
     timeout: 2h
     retries: 1
     history: 5
+    suspend: true
     resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
     env: *env
     envFrom: *envFrom
@@ -233,7 +257,7 @@ spec:
     runAsUser: 1000
     volumes: *volumes
     initContainers: *containers
-    sidecars: *containers
+    sidecars: *sidecars
   - {name: once, image: once, resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}}
 ---
 apiVersion: orlop.dev/v1alpha1
@@ -360,7 +384,7 @@ spec:
     - {name: scratch, path: /scratch, scratch: {size: 1Gi, memory: true}}
     - {name: data, path: /data, claim: {size: 1Gi, accessModes: [ReadWriteMany], storageClassName: fast, deletion: Keep}}
     - {name: old, path: /old, existingClaim: {name: old}}
-    initContainers: &containers
+    initContainers:
     - name: first
       image: registry.example/tools:1
       command: [/bin/prepare]
@@ -369,7 +393,30 @@ spec:
       resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
       mounts: [{volume: data, path: /data}]
     - {name: second, image: tools, resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}}
-    sidecars: *containers
+    sidecars:
+    - name: proxy
+      image: registry.example/proxy:1
+      command: [/bin/proxy]
+      args: [--all]
+      env: *env
+      resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
+      mounts: [{volume: data, path: /data}]
+      probes:
+        startup: &request
+          httpGet: {path: /ready, port: 9000}
+          initialDelaySeconds: 1
+          periodSeconds: 5
+          timeoutSeconds: 3
+          failureThreshold: 4
+        readiness: *request
+        liveness: *request
+    - name: listener
+      image: tools
+      resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
+      probes: {startup: &connection {tcpSocket: {port: 9001}}, readiness: *connection, liveness: *connection}
+    - name: local
+      image: tools
+      probes: {startup: &program {exec: {command: [/bin/check]}}, readiness: *program, liveness: *program}
     resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
     imagePullSecrets: [{name: registry}]
     tolerations:

@@ -88,6 +88,41 @@ pub(super) fn object_names() -> Vec<Relation<'static>> {
     ]
 }
 
+/// For the seed with a scheduled job whose pods have all fields.
+pub(super) fn jobs() -> Vec<Relation<'static>> {
+    let set = |field: &str, value: Value| (format!("/spec/jobs/0/{field}"), value);
+    let allow = || set("concurrencyPolicy", json!("Allow"));
+    let modes = |modes: Value| set("volumes/3/claim/accessModes", modes);
+    let probes = json!({"startup": {"tcpSocket": {"port": 80}}});
+    vec![
+        (
+            "concurrent runs share a volume".to_owned(),
+            vec![allow()],
+            None,
+        ),
+        (
+            "concurrent runs have a volume for one writer".to_owned(),
+            vec![allow(), modes(json!(["ReadWriteOnce"]))],
+            Some("spec.jobs[0]"),
+        ),
+        (
+            "concurrent runs have a volume with the default mode".to_owned(),
+            vec![allow(), modes(Value::Null)],
+            Some("spec.jobs[0]"),
+        ),
+        (
+            "runs that replace each other have a volume for one writer".to_owned(),
+            vec![modes(Value::Null)],
+            None,
+        ),
+        (
+            "an init container has a probe".to_owned(),
+            vec![set("initContainers/0/probes", probes)],
+            Some("spec.jobs[0].initContainers[0].probes"),
+        ),
+    ]
+}
+
 pub(super) fn routes() -> Vec<Relation<'static>> {
     let routes = |service, paths: &[&str]| {
         let routes: Vec<_> = paths

@@ -12,6 +12,7 @@ pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
             relations.extend(of_seed(0, name_lengths(30)));
             relations.extend(of_seed(0, application::references()));
             relations.extend(of_seed(0, application::routes()));
+            relations.extend(of_seed(0, application::jobs()));
             relations.extend(of_seed(0, application::object_names()));
             relations.extend(of_seed(0, application::cors()));
             relations.extend(of_seed(0, application::cdn()));

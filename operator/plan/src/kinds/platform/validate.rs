@@ -140,7 +140,7 @@ pub(crate) fn validate(
     events(spec)?;
     cdn::validate(spec)?;
     let jobs = spec.jobs.iter();
-    let jobs = jobs.map(|declared| job::validate(declared, format!("{name}-{}", declared.name)));
+    let jobs = jobs.map(|declared| job::validate(declared, &name, &object.metadata));
     let jobs = jobs.collect::<Result<_, _>>()?;
     let edge = spec
         .has_routes()

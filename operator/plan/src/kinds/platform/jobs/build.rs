@@ -11,6 +11,7 @@ use k8s_openapi::{
 };
 use orlop_crds::{Duration, app_platform::JobComponent};
 
+use super::REQUEST;
 use crate::{
     kinds::{
         platform::{
@@ -54,7 +55,7 @@ pub(super) fn cron_job(
             starting_deadline_seconds: declared.starting_deadline.map(seconds),
             successful_jobs_history_limit: history,
             failed_jobs_history_limit: history,
-            suspend: Some(false),
+            suspend: Some(declared.suspend),
             job_template: JobTemplateSpec {
                 metadata: Some(ObjectMeta {
                     labels: Some(labels_of(platform, job)),
@@ -67,15 +68,21 @@ pub(super) fn cron_job(
     }
 }
 
-/// A Job that waits until it is started.
+/// A Job that waits until it is started. `request`: the request of a user for this run.
 pub(super) fn waiting_job(
     platform: &ValidatedPlatform,
     job: &ValidatedJob,
     name: String,
+    request: Option<&str>,
     users: &Users,
 ) -> Job {
+    let mut metadata = metadata(platform, job, name, users);
+    if let Some(request) = request {
+        let annotations = metadata.annotations.get_or_insert_default();
+        annotations.insert(REQUEST.to_owned(), request.to_owned());
+    }
     Job {
-        metadata: metadata(platform, job, name, users),
+        metadata,
         spec: Some(JobSpec {
             suspend: Some(true),
             ..job_spec(platform, job, users)
@@ -85,20 +92,31 @@ pub(super) fn waiting_job(
 }
 
 /// Starts an existing Job. `suspend` is the only field of the spec that can be changed.
-pub(super) fn started(
-    platform: &ValidatedPlatform,
-    job: &ValidatedJob,
-    live: &Job,
-    users: &Users,
-) -> Option<Job> {
-    Some(Job {
-        metadata: metadata(platform, job, live.metadata.name.clone()?, users),
+pub(super) fn started(live: &Job) -> Job {
+    Job {
+        metadata: unchanged(&live.metadata),
         spec: Some(JobSpec {
             suspend: Some(false),
-            ..live.spec.clone()?
+            ..live.spec.clone().unwrap_or_default()
         }),
         ..Job::default()
-    })
+    }
+}
+
+/// Metadata for a write that keeps the owner, the labels and the annotations of an object.
+pub(super) fn unchanged(live: &ObjectMeta) -> ObjectMeta {
+    // The engine adds these to each write.
+    let of_engine = [labels::INTENT, labels::OWNER_VERSION, labels::ADMITTED];
+    let mut annotations = live.annotations.clone().unwrap_or_default();
+    annotations.retain(|name, _| !of_engine.contains(&name.as_str()));
+    ObjectMeta {
+        name: live.name.clone(),
+        namespace: live.namespace.clone(),
+        labels: live.labels.clone(),
+        annotations: Some(annotations),
+        owner_references: live.owner_references.clone(),
+        ..ObjectMeta::default()
+    }
 }
 
 fn job_spec(platform: &ValidatedPlatform, job: &ValidatedJob, users: &Users) -> JobSpec {
@@ -117,6 +135,7 @@ fn template(platform: &ValidatedPlatform, job: &ValidatedJob, users: &Users) -> 
         time_zone: _,
         concurrency_policy: _,
         starting_deadline: _,
+        suspend: _,
         timeout: _,
         retries: _,
         history: _,

@@ -1,35 +1,47 @@
-//! The runs of one job.
+//! The runs of one job: which Jobs are created, started and removed.
 
-use std::{cmp::Reverse, collections::BTreeSet};
+use std::cmp::Reverse;
 
 use jiff::Timestamp;
-use k8s_openapi::{api::batch::v1::Job, apimachinery::pkg::apis::meta::v1::ObjectMeta};
+use k8s_openapi::{
+    api::batch::v1::{CronJob, Job},
+    apimachinery::pkg::apis::meta::v1::ObjectMeta,
+};
 use orlop_crds::{
     AppPlatformStatus, CommonStatus, Reason,
-    app_platform::{ComponentStatus, JobRun, RunPhase},
+    app_platform::{ConcurrencyPolicy, JobRun},
 };
 use serde_json::json;
 
-use super::build;
+use super::{build, cron_job_of, is_scheduled, label, request, schedule, volumes::SingleWriter};
 use crate::{
-    Kind, Object, ObjectName, Observed,
+    Kind, Object, Observed,
     kinds::platform::validate::{ValidatedJob, ValidatedPlatform},
     kube::{diagnosis::Cause, labels},
     program::{job, users::Users},
     release::revision::Revision,
 };
 
-/// Most runs in the status. The schema has the same limit.
-const RUNS_MAX: usize = 10;
-
 pub(super) struct Runs<'a> {
     platform: &'a ValidatedPlatform,
-    job: &'a ValidatedJob,
+    pub(super) job: &'a ValidatedJob,
     /// Its Jobs, the newest first.
-    jobs: Vec<&'a Job>,
-    recorded: &'a [JobRun],
-    observed: &'a Observed,
-    now: Timestamp,
+    pub(super) jobs: Vec<&'a Job>,
+    pub(super) recorded: &'a [JobRun],
+    pub(super) observed: &'a Observed,
+    pub(super) volumes: SingleWriter<'a>,
+    /// Jobs of other jobs that this pass starts.
+    others_starting: Vec<&'a Job>,
+    pub(super) now: Timestamp,
+}
+
+/// Why a Job is deleted before it has a result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Removal {
+    /// It is no run of its own: the schedule has not asked for it, or another Job takes its place.
+    Redundant,
+    /// The text is the end of a sentence about the run.
+    Cancelled(&'static str),
 }
 
 impl<'a> Runs<'a> {
@@ -38,6 +50,7 @@ impl<'a> Runs<'a> {
         job: &'a ValidatedJob,
         recorded: Option<&'a AppPlatformStatus>,
         observed: &'a Observed,
+        others_starting: Vec<&'a Job>,
         now: Timestamp,
     ) -> Self {
         let component = &job.declared.name;
@@ -50,8 +63,9 @@ impl<'a> Runs<'a> {
             .collect();
         let revision = Some(job.revision.as_str());
         jobs.sort_by_key(|job| {
+            let created = job.metadata.creation_timestamp.as_ref().map(|it| it.0);
             let is_current = label(&job.metadata, labels::REVISION) == revision;
-            Reverse((created(job), is_current, &job.metadata.name))
+            Reverse((created, is_current, &job.metadata.name))
         });
         Self {
             platform,
@@ -59,6 +73,8 @@ impl<'a> Runs<'a> {
             jobs,
             recorded: recorded.map(|it| &*it.runs).unwrap_or_default(),
             observed,
+            volumes: SingleWriter::of(platform, job, observed),
+            others_starting,
             now,
         }
     }
@@ -69,21 +85,51 @@ impl<'a> Runs<'a> {
         let claims = build::claims(platform, job).into_iter().map(Object::from);
         let mut objects: Vec<Object> = claims.collect();
         if let Some(schedule) = &job.declared.schedule {
-            objects.push(build::cron_job(platform, job, schedule, &users).into());
+            let mut desired = build::cron_job(platform, job, schedule, &users);
+            schedule::hold_if_needed(&mut desired, self.cron_job(), self.must_hold(), self.now);
+            objects.push(desired.into());
         }
-        let new = self.new_jobs().into_iter();
-        objects.extend(new.map(|name| build::waiting_job(platform, job, name, &users).into()));
-        let waiting = self.jobs.iter().filter(|it| self.is_startable(it));
-        let started = waiting.filter_map(|live| build::started(platform, job, live, &users));
-        objects.extend(started.map(Object::from));
+        for (name, request) in self.new_jobs() {
+            objects.push(build::waiting_job(platform, job, name, request, &users).into());
+        }
+        objects.extend(self.starting().map(build::started).map(Object::from));
         objects
+    }
+
+    fn cron_job(&self) -> Option<&CronJob> {
+        match self.observed.get(Kind::CronJob, &self.job.name) {
+            Some(Object::CronJob(cron_job)) => Some(cron_job),
+            _ => None,
+        }
+    }
+
+    /// Whether the CronJob has the declared pods and times. The application stays ready while the
+    /// CronJob is only held or let go.
+    pub(super) fn has_declared_schedule(&self) -> bool {
+        let declared = &self.job.declared;
+        self.cron_job().is_some_and(|live| {
+            self.is_current(&live.metadata)
+                && live.spec.time_zone.as_deref() == Some(declared.time_zone())
+                && live.spec.suspend == Some(declared.suspend)
+        })
+    }
+
+    /// Whether a scheduled run must wait for something that the CronJob does not know.
+    fn must_hold(&self) -> bool {
+        let mut jobs = self.jobs.iter();
+        let has_other_run = jobs.any(|it| !is_scheduled(it) && !job::is_finished(it));
+        !self.volumes.is_empty() || has_other_run && !self.allows_concurrency()
+    }
+
+    fn allows_concurrency(&self) -> bool {
+        self.job.declared.concurrency_policy() == ConcurrencyPolicy::Allow
     }
 
     /// Numeric users that the images need.
     fn users(&self) -> Users {
-        let cron_job = self.observed.get(Kind::CronJob, &self.job.name);
+        let cron_job = self.cron_job().map(|it| &it.metadata);
         let jobs = self.jobs.iter().map(|job| &job.metadata);
-        let noted = cron_job.map(Object::metadata).into_iter().chain(jobs);
+        let noted = cron_job.into_iter().chain(jobs);
         let noted = noted.filter(|metadata| self.is_current(metadata));
         let noted = noted.map(Users::noted).find(|users| !users.is_empty());
         let revision = &self.job.revision;
@@ -92,252 +138,176 @@ impl<'a> Runs<'a> {
             .with_refused(revision, self.observed)
     }
 
-    /// Names of the Jobs to create.
-    fn new_jobs(&self) -> Vec<String> {
+    /// Name and request of each Job to create.
+    fn new_jobs(&self) -> Vec<(String, Option<&str>)> {
+        let first = self.is_due().then(|| (self.job.revision.clone(), None));
+        let asked = self.job.request.as_deref().filter(|asked| {
+            let recorded = self.recorded.iter().map(|run| run.request.as_deref());
+            let mut known = self.jobs.iter().map(|job| request(job)).chain(recorded);
+            known.all(|known| known != Some(asked))
+        });
+        let asked = asked.map(|asked| (Revision::of_value(&json!(asked)), Some(asked)));
         let stuck = self.jobs.iter().filter(|job| self.lacks_user(job));
-        let stuck = stuck.filter(|job| self.is_current(&job.metadata));
-        let replacements = stuck.map(|job| Revision::of_value(&json!(job.metadata.name)));
-        let first = self.is_due().then(|| self.job.revision.clone());
-        first
-            .into_iter()
-            .chain(replacements)
-            .map(|revision| format!("{}-{revision}", self.job.name))
-            .filter(|name| self.observed.job(name).is_none())
+        let replacements =
+            stuck.map(|job| (Revision::of_value(&json!(job.metadata.name)), request(job)));
+        let new = first.into_iter().chain(asked).chain(replacements);
+        new.map(|(suffix, request)| (format!("{}-{suffix}", self.job.name), request))
+            .filter(|(name, _)| self.observed.job(name).is_none())
             .collect()
     }
 
-    /// Whether the declared spec has not run yet, or its failed Job was deleted.
-    fn is_due(&self) -> bool {
-        let runs = self.runs();
-        let last = runs.first();
-        let last = last.filter(|run| run.revision == self.job.revision.as_str());
-        self.job.declared.schedule.is_none()
-            && last.is_none_or(|run| {
-                run.phase != RunPhase::Succeeded && self.observed.job(&run.name).is_none()
-            })
+    /// The Job that this pass starts: the oldest one that waits for nothing.
+    pub(super) fn starting(&self) -> Option<&'a Job> {
+        let startable = self.waiting().filter(|job| self.waits_for(job).is_none());
+        startable.last()
     }
 
-    fn is_startable(&self, job: &Job) -> bool {
-        job::is_suspended(job)
-            && job::result(job, self.observed).is_none()
-            && self.is_current(&job.metadata)
-            && !is_scheduled(job)
-            && self.waits_for().is_none()
+    /// Jobs that the operator will start, the newest first.
+    fn waiting(&self) -> impl Iterator<Item = &'a Job> {
+        self.jobs.iter().copied().filter(|job| {
+            job::is_suspended(job)
+                && !job::is_finished(job)
+                && job.metadata.deletion_timestamp.is_none()
+                && (cron_job_of(job).is_none() || schedule::is_held(job))
+                && self.removal_before_start(job).is_none()
+        })
     }
 
-    /// What the next run waits for, as the end of a sentence about the job.
-    fn waits_for(&self) -> Option<Cause> {
+    /// What a suspended Job waits for, as the end of a sentence about the job.
+    pub(super) fn waits_for(&self, job: &Job) -> Option<Cause> {
         let cause = |reason, message| Some(Cause { reason, message });
-        let mut uses = self.job.declared.uses.iter();
-        if let Some(used) = uses.find(|used| !self.is_ready(&used.name)) {
-            let message = format!("waits for '{}' to be ready", used.name);
+        if let Some(used) = self.unready_component(job) {
+            let message = format!("waits for '{used}' to be ready");
             return cause(Reason::DependencyNotReady, message);
         }
-        let mut started = self.jobs.iter().filter(|job| !job::is_suspended(job));
-        if started.any(|job| job::is_running(job, self.observed)) {
-            let message = "waits for the end of the previous run".to_owned();
-            return cause(Reason::Progressing, message);
+        if !self.allows_concurrency() {
+            if self.jobs.iter().any(|it| job::is_active(it)) || has_pod(self.job, self.observed) {
+                let message = "waits for the end of the previous run".to_owned();
+                return cause(Reason::Progressing, message);
+            }
+            if !is_scheduled(job) && self.cron_job().is_some_and(schedule::starts_runs) {
+                let message = "waits for a change of its CronJob".to_owned();
+                return cause(Reason::Progressing, message);
+            }
         }
-        None
+        self.volumes.in_use(&self.others_starting)
     }
 
-    fn is_ready(&self, component: &str) -> bool {
-        let kind = self.platform.kind_of(component);
-        let name = self.platform.object_name(component);
-        let used = kind.and_then(|kind| self.observed.get(kind, &name));
-        let status = used.and_then(Object::status);
-        status.is_some_and(CommonStatus::is_ready)
+    /// A component in `uses` that the Job waits for. A scheduled run starts at its time.
+    fn unready_component(&self, job: &Job) -> Option<&str> {
+        let mut uses = self.job.declared.uses.iter().map(|it| it.name.as_str());
+        let unready = uses.find(|component| {
+            let kind = self.platform.kind_of(component);
+            let name = self.platform.object_name(component);
+            let used = kind.and_then(|kind| self.observed.get(kind, &name));
+            let status = used.and_then(Object::status);
+            !status.is_some_and(CommonStatus::is_ready)
+        });
+        unready.filter(|_| !is_scheduled(job))
     }
 
-    pub(super) fn keep(&self) -> Vec<ObjectName> {
+    /// Jobs that must not be deleted.
+    pub(super) fn keep(&self) -> Vec<&'a Job> {
         let is_due = self.is_due();
         let history = usize::try_from(self.job.declared.history()).unwrap_or_default();
         let (mut succeeded, mut failed) = (0, 0);
-        let kept = self.jobs.iter().filter(|job| {
-            let is_current = self.is_current(&job.metadata);
-            if is_scheduled(job) && self.job.declared.schedule.is_some() {
-                // The CronJob deletes them.
-                return !self.lacks_user(job);
-            }
+        let kept = self.jobs.iter().copied().filter(|job| {
             let count = match job::result(job, self.observed) {
-                None => {
-                    let is_needed = is_current || job::is_running(job, self.observed);
-                    return is_needed && !self.lacks_user(job);
-                }
+                None => return self.removal(job).is_none(),
+                // The CronJob deletes them.
+                Some(_) if cron_job_of(job).is_some() => return true,
                 Some(Ok(())) => &mut succeeded,
                 Some(Err(_)) => &mut failed,
             };
             *count += 1;
             // The next run needs the name.
-            *count <= history && !(is_due && is_current)
+            *count <= history && !(is_due && self.is_current(&job.metadata))
         });
-        let names = kept.filter_map(|job| job.metadata.name.as_deref());
-        names.map(|name| ObjectName::new(Kind::Job, name)).collect()
+        kept.collect()
     }
 
-    pub(super) fn lack_pods(&self) -> bool {
-        let mut jobs = self.jobs.iter();
-        jobs.any(|job| job::lacks_pods(job, self.observed))
-    }
-
-    /// All known runs, the newest first. A run that has ended stays when its Job is deleted.
-    fn runs(&self) -> Vec<JobRun> {
-        let jobs = self.jobs.iter().filter(|job| !self.lacks_user(job));
-        let mut runs: Vec<_> = jobs.filter_map(|job| self.run(job)).collect();
-        let gone = self.recorded.iter().filter(|run| {
-            let mut names = self.jobs.iter().map(|job| job.metadata.name.as_ref());
-            run.phase.has_ended() && names.all(|name| name != Some(&run.name))
-        });
-        runs.extend(gone.cloned());
-        // Times of creation are whole seconds. Within one second, the declared spec is the newest.
-        runs.sort_by_cached_key(|run| {
-            let is_current = run.revision == self.job.revision.as_str();
-            Reverse((run.created_at.0, is_current, run.name.clone()))
-        });
-        runs.truncate(RUNS_MAX);
-        runs
-    }
-
-    fn run(&self, job: &Job) -> Option<JobRun> {
-        let name = job.metadata.name.clone()?;
-        let phase = match job::result(job, self.observed) {
-            Some(Ok(())) => RunPhase::Succeeded,
-            Some(Err(_)) => RunPhase::Failed,
-            None if job::is_suspended(job) => RunPhase::Waiting,
-            None => RunPhase::Running,
-        };
-        let recorded = self.recorded.iter().find(|run| run.name == name);
-        let recorded = recorded.filter(|run| run.phase == phase && phase.has_ended());
-        let message = match recorded {
-            // The pods with the cause may have been deleted since.
-            Some(run) if job::last_failure(job, self.observed).is_none() => run.message.clone(),
-            _ => self.cause(job).map(|cause| cause.message),
-        };
-        Some(JobRun {
-            revision: label(&job.metadata, labels::REVISION)?.to_owned(),
-            phase,
-            created_at: job.metadata.creation_timestamp.clone()?,
-            ended_at: job::ended_at(job),
-            message,
-            name,
-        })
-    }
-
-    /// Why a run has not succeeded. `None` if it has, or if it is running. The message is the end of
-    /// a sentence about the job.
-    fn cause(&self, job: &Job) -> Option<Cause> {
-        let cause = |reason, message| Some(Cause { reason, message });
-        match job::result(job, self.observed) {
-            Some(Ok(())) => None,
-            Some(Err(why)) => cause(Reason::JobFailed, why),
-            None if job::is_suspended(job) => self.waits_for(),
-            None => {
-                let blocking = job::blocking_cause(job, self.observed, self.now);
-                if let Some(Cause { reason, message }) = blocking {
-                    return cause(reason, format!("does not run: {message}"));
-                }
-                let why = job::last_failure(job, self.observed)?;
-                cause(Reason::Progressing, format!("{why}; it is retried"))
-            }
+    pub(super) fn removal(&self, job: &Job) -> Option<Removal> {
+        if job::is_finished(job) {
+            return None;
         }
+        let replaces = self.job.declared.concurrency_policy() == ConcurrencyPolicy::Replace;
+        let is_replaced = replaces
+            && job::is_active(job)
+            && self
+                .waiting()
+                .any(|it| self.unready_component(it).is_none());
+        let replaced = is_replaced.then_some(Removal::Cancelled("was stopped for a newer run"));
+        self.removal_before_start(job).or(replaced)
     }
 
-    pub(super) fn status(&self, pending: &BTreeSet<ObjectName>) -> ComponentStatus {
-        let Self { job, .. } = self;
-        let component = &job.declared.name;
-        let runs = self.runs();
-        let (object, cause) = match job.declared.schedule {
-            Some(_) => self.schedule_cause(pending),
-            None => self.single_run_cause(&runs),
-        };
-        let kind = object.kind;
-        let cause = cause.map(|cause| cause.at(component, &object));
-        let message = cause.as_ref().map(ToString::to_string);
-        ComponentStatus {
-            name: component.clone(),
-            kind: kind.as_str().to_owned(),
-            ready: cause.is_none(),
-            reason: cause.as_ref().map_or(Reason::Available, |it| it.reason),
-            message: message.or_else(|| self.warning(&runs)),
-            cause,
-            revision: None,
-            replicas: None,
-            endpoint: None,
-            runs,
+    /// Why a Job is deleted although that interrupts no program.
+    fn removal_before_start(&self, job: &Job) -> Option<Removal> {
+        let cancelled = |why| Some(Removal::Cancelled(why));
+        if self.lacks_user(job) {
+            return Some(Removal::Redundant);
         }
-    }
-
-    /// The CronJob, and why it does not have the declared schedule yet.
-    fn schedule_cause(&self, pending: &BTreeSet<ObjectName>) -> (ObjectName, Option<Cause>) {
-        let name = ObjectName::new(Kind::CronJob, &self.job.name);
-        let progress = match self.observed.get(Kind::CronJob, &self.job.name) {
-            None => Some("is being created"),
-            Some(_) if pending.contains(&name) => Some("its new spec is being applied"),
-            Some(_) => None,
-        };
-        let cause = progress.map(|message| Cause {
-            reason: Reason::Progressing,
-            message: message.to_owned(),
-        });
-        (name, cause)
-    }
-
-    /// The Job of the declared spec, and why it has not succeeded yet.
-    fn single_run_cause(&self, runs: &[JobRun]) -> (ObjectName, Option<Cause>) {
-        let last = runs.first().filter(|_| !self.is_due());
-        let Some(last) = last else {
-            let name = format!("{}-{}", self.job.name, self.job.revision);
-            let cause = Cause {
-                reason: Reason::Progressing,
-                message: "is being created".to_owned(),
-            };
-            return (ObjectName::new(Kind::Job, &name), Some(cause));
-        };
-        let job = self.observed.job(&last.name);
-        let cause = job
-            .filter(|_| last.phase != RunPhase::Succeeded)
-            .map(|job| {
-                let cause = self.cause(job);
-                let Cause { reason, message } = cause.unwrap_or_else(|| Cause {
-                    reason: Reason::Progressing,
-                    message: "is running".to_owned(),
-                });
-                let message = format!("the job {message}");
-                Cause { reason, message }
+        if job::is_in_progress(job, self.observed, self.now) {
+            return None;
+        }
+        let is_waiting = job::is_suspended(job);
+        if is_waiting && schedule::is_unasked(job) {
+            Some(Removal::Redundant)
+        } else if !self.is_current(&job.metadata) {
+            cancelled("was removed while it waited to start, because the job was changed")
+        } else if self.job.declared.suspend && request(job).is_none() {
+            cancelled("was removed while it waited to start, because the job was suspended")
+        } else if !is_waiting {
+            None
+        } else if self.is_late(job) {
+            cancelled("was skipped, because it could not start within `startingDeadline`")
+        } else if is_scheduled(job) {
+            // A CronJob also makes up for only one of several missed runs.
+            let is_superseded = self.has_newer(job, |it| {
+                is_scheduled(it) && schedule::due_at(it) > schedule::due_at(job)
             });
-        (ObjectName::new(Kind::Job, &last.name), cause)
+            (is_superseded && schedule::is_held(job)).then_some(Removal::Redundant)
+        } else if request(job).is_some()
+            && self.has_newer(job, |it| request(it).is_some() && job::is_suspended(it))
+        {
+            cancelled("was removed while it waited to start, because of a newer request")
+        } else {
+            None
+        }
     }
 
-    /// Sentence about the last scheduled run with a result, if it has failed.
-    fn warning(&self, runs: &[JobRun]) -> Option<String> {
-        self.job.declared.schedule.as_ref()?;
-        let is_known = |run: &&JobRun| run.message.is_some() || run.phase.has_ended();
-        let message = runs.iter().find(is_known)?.message.as_ref()?;
-        Some(format!("job '{}' {message}", self.job.declared.name))
+    fn has_newer(&self, job: &Job, condition: impl Fn(&Job) -> bool) -> bool {
+        let jobs = self.jobs.iter();
+        let mut newer = jobs.take_while(|it| it.metadata.name != job.metadata.name);
+        newer.any(|it| condition(it))
+    }
+
+    /// Whether a held run has missed its `startingDeadline`.
+    fn is_late(&self, job: &Job) -> bool {
+        let times = schedule::due_at(job).zip(self.job.declared.starting_deadline);
+        schedule::is_held(job)
+            && times.is_some_and(|(due, deadline)| {
+                self.now.duration_since(due).as_millis() > i128::from(deadline.as_millis())
+            })
     }
 
     /// Whether an object belongs to the declared spec.
-    fn is_current(&self, metadata: &ObjectMeta) -> bool {
+    pub(super) fn is_current(&self, metadata: &ObjectMeta) -> bool {
         label(metadata, labels::REVISION) == Some(self.job.revision.as_str())
     }
 
     /// Whether another Job must replace this one.
     fn lacks_user(&self, job: &Job) -> bool {
-        job::result(job, self.observed).is_none() && job::lacks_user(job, self.observed)
+        self.is_current(&job.metadata)
+            && !job::is_finished(job)
+            && job::lacks_user(job, self.observed)
     }
 }
 
-/// Whether a CronJob has created the Job.
-fn is_scheduled(job: &Job) -> bool {
-    let mut owners = job.metadata.owner_references.iter().flatten();
-    owners.any(|owner| owner.kind == Kind::CronJob.as_str())
-}
-
-fn created(job: &Job) -> Option<Timestamp> {
-    let created = job.metadata.creation_timestamp.as_ref();
-    created.map(|created| created.0)
-}
-
-fn label<'a>(metadata: &'a ObjectMeta, name: &str) -> Option<&'a str> {
-    metadata.labels.as_ref()?.get(name).map(String::as_str)
+/// Whether a pod of the job may run, also one whose Job is deleted.
+pub(super) fn has_pod(job: &ValidatedJob, observed: &Observed) -> bool {
+    observed.pods.iter().any(|pod| {
+        label(&pod.metadata, labels::NAME) == Some(&job.declared.name)
+            && !job::has_ended(pod)
+            && job::may_run(pod)
+    })
 }

@@ -1,6 +1,7 @@
 //! Validation of the jobs.
 
-use orlop_crds::app_platform::JobComponent;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use orlop_crds::app_platform::{JobComponent, JobRun};
 use serde_json::Value;
 
 use super::invalid;
@@ -18,17 +19,31 @@ pub(crate) struct ValidatedJob {
     /// Hash of the settings for which the job runs again if it has no schedule.
     pub(crate) revision: Revision,
     pub(crate) declared: JobComponent,
+    /// Request for a run by hand, if it names the present spec of the application.
+    pub(crate) request: Option<String>,
 }
 
-pub(super) fn validate(declared: &JobComponent, name: String) -> Result<ValidatedJob, Invalid> {
+/// `application`, `metadata`: name and metadata of the application.
+pub(super) fn validate(
+    declared: &JobComponent,
+    application: &str,
+    metadata: &ObjectMeta,
+) -> Result<ValidatedJob, Invalid> {
     let field = format!("jobs[{}]", declared.name);
     program::check(&declared.extensions, &declared.name, 1).map_err(|refused| {
         let within = refused.field.trim_start_matches("spec.");
         invalid(&format!("{field}.{within}"), &refused.message)
     })?;
     let revision = revision(declared).map_err(|error| invalid(&field, &error.to_string()))?;
+    let annotations = metadata.annotations.as_ref();
+    let request = annotations.and_then(|all| all.get(&JobRun::request_annotation(&declared.name)));
+    let request = request.filter(|text| {
+        text.starts_with(&JobRun::request_prefix(metadata))
+            && text.len() <= JobRun::REQUEST_CHARS_MAX
+    });
     Ok(ValidatedJob {
-        name,
+        name: format!("{application}-{}", declared.name),
+        request: request.cloned(),
         revision,
         declared: declared.clone(),
     })
@@ -43,6 +58,7 @@ fn revision(declared: &JobComponent) -> Result<Revision, serde_json::Error> {
             "concurrencyPolicy",
             "history",
             "startingDeadline",
+            "suspend",
             "timeZone",
         ] {
             fields.remove(field);

@@ -1,0 +1,189 @@
+//! Volumes that keep a run from starting: those for one writer, and those without their files.
+
+use std::slice;
+
+use k8s_openapi::api::batch::v1::Job;
+use orlop_crds::{
+    Reason,
+    pod::{Claim, Volume},
+};
+
+use super::label;
+use crate::{
+    Kind, Object, ObjectName, Observed,
+    kinds::platform::validate::{ValidatedJob, ValidatedPlatform},
+    kube::{diagnosis::Cause, labels},
+    program::{job, volumes},
+};
+
+/// Claims, ConfigMaps and Secrets of the jobs' volumes, which are read by name.
+pub(in crate::kinds::platform) fn claim_names(platform: &ValidatedPlatform) -> Vec<ObjectName> {
+    let mut names = Vec::new();
+    for job in &platform.jobs {
+        let declared = &job.declared.extensions.volumes;
+        names.extend(volumes::claim_names(declared, &job.name));
+        names.extend(declared.iter().filter_map(source).map(|(name, _)| name));
+    }
+    names
+}
+
+/// The ConfigMap or Secret of a volume, and its key.
+fn source(volume: &Volume) -> Option<(ObjectName, Option<&String>)> {
+    let config_map = volume.config_map.as_ref().map(|it| (Kind::ConfigMap, it));
+    let secret = volume.secret.as_ref().map(|it| (Kind::Secret, it));
+    let (kind, source) = config_map.or(secret)?;
+    Some((ObjectName::new(kind, &source.name), source.key.as_ref()))
+}
+
+/// A ConfigMap, Secret or key that a volume lacks. The status of a pod does not name it.
+pub(super) fn missing_files(job: &ValidatedJob, observed: &Observed) -> Option<Cause> {
+    let mut sources = job.declared.extensions.volumes.iter().filter_map(source);
+    let message = sources.find_map(|(object, key)| {
+        let Some(keys) = keys(&object, observed) else {
+            return Some(format!("{object} does not exist"));
+        };
+        let missing = key.filter(|key| !keys.contains(key))?;
+        Some(format!("{object} has no key '{missing}'"))
+    })?;
+    let reason = Reason::ConfigMissing;
+    Some(Cause { reason, message })
+}
+
+/// Keys of a ConfigMap or Secret. `None` if it does not exist.
+fn keys<'a>(object: &ObjectName, observed: &'a Observed) -> Option<Vec<&'a String>> {
+    let name = Some(&object.name);
+    if object.kind == Kind::Secret {
+        let mut secrets = observed.secrets.iter();
+        let secret = secrets.find(|it| it.metadata.name.as_ref() == name)?;
+        return Some(secret.data.iter().flatten().map(|it| it.0).collect());
+    }
+    let mut config_maps = observed.config_maps.iter();
+    let found = config_maps.find(|it| it.metadata.name.as_ref() == name)?;
+    let binary = found.binary_data.iter().flatten().map(|it| it.0);
+    let texts = found.data.iter().flatten().map(|it| it.0);
+    Some(texts.chain(binary).collect())
+}
+
+/// The claims of one job that allow only one writer.
+pub(super) struct SingleWriter<'a> {
+    platform: &'a ValidatedPlatform,
+    observed: &'a Observed,
+    /// Names of the volume and of its claim.
+    claims: Vec<(&'a str, ObjectName)>,
+}
+
+impl<'a> SingleWriter<'a> {
+    pub(super) fn of(
+        platform: &'a ValidatedPlatform,
+        job: &'a ValidatedJob,
+        observed: &'a Observed,
+    ) -> Self {
+        let claims = job.declared.extensions.volumes.iter().filter_map(|volume| {
+            let claim = volumes::claim_names(slice::from_ref(volume), &job.name).next()?;
+            let own = volume.claim.as_ref().map(Claim::is_exclusive);
+            let is_exclusive = own.unwrap_or_else(|| is_exclusive(&claim.name, observed));
+            is_exclusive.then_some((volume.name.as_str(), claim))
+        });
+        Self {
+            platform,
+            observed,
+            claims: claims.collect(),
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.claims.is_empty()
+    }
+
+    /// Who has one of the claims, as the end of a sentence about the job. `starting`: Jobs that this
+    /// pass starts.
+    pub(super) fn in_use(&self, starting: &[&Job]) -> Option<Cause> {
+        self.shared()
+            .or_else(|| self.used_by(|claim| self.run(claim, starting)))
+    }
+
+    /// As [`Self::in_use`], for a service or worker pool. No run starts while that one has replicas.
+    pub(super) fn shared(&self) -> Option<Cause> {
+        self.used_by(|claim| self.workload(claim))
+    }
+
+    fn used_by(&self, user: impl Fn(&ObjectName) -> Option<String>) -> Option<Cause> {
+        let message = self.claims.iter().find_map(|(volume, claim)| {
+            let user = user(claim)?;
+            Some(format!(
+                "waits for its volume '{volume}', which allows one writer and is in use by {user}"
+            ))
+        })?;
+        let reason = Reason::VolumeInUse;
+        Some(Cause { reason, message })
+    }
+
+    /// A service or worker pool that has the claim and has or wants replicas.
+    fn workload(&self, claim: &ObjectName) -> Option<String> {
+        let spec = &self.platform.spec;
+        let services = spec.services.iter().map(|it| {
+            let name = ObjectName::new(Kind::AppService, &self.platform.object_name(&it.name));
+            (
+                name,
+                &it.container.extensions,
+                it.template.replicas != Some(0),
+            )
+        });
+        let workers = spec.workers.iter().map(|it| {
+            let name = ObjectName::new(Kind::WorkerPool, &self.platform.object_name(&it.name));
+            (name, &it.spec.extensions, it.spec.replicas != Some(0))
+        });
+        let live = self.observed.children.iter().filter_map(|child| {
+            let (extensions, replicas) = match child {
+                Object::AppService(it) => {
+                    (&it.spec.container.extensions, it.status.as_ref()?.replicas)
+                }
+                Object::WorkerPool(it) => (&it.spec.extensions, it.status.as_ref()?.replicas),
+                _ => return None,
+            };
+            Some((child.name(), extensions, replicas > Some(0)))
+        });
+        let mut workloads = services.chain(workers).chain(live);
+        workloads.find_map(|(name, extensions, has_replicas)| {
+            let has_claim = names(&extensions.volumes, &name.name, claim);
+            (has_replicas && has_claim).then(|| name.to_string())
+        })
+    }
+
+    /// A job with a run that has the claim. A pod can outlive its deleted Job.
+    fn run(&self, claim: &ObjectName, starting: &[&Job]) -> Option<String> {
+        let active = self.observed.jobs().filter(|it| job::is_active(it));
+        let mut jobs = active.chain(starting.iter().copied());
+        let by_job = jobs.find(|job| {
+            let pod = job.spec.iter().flat_map(|it| &it.template.spec);
+            let volumes = pod.flat_map(|pod| &pod.volumes).flatten();
+            let mut claims = volumes.filter_map(|it| it.persistent_volume_claim.as_ref());
+            claims.any(|it| it.claim_name == claim.name)
+        });
+        let by_job = by_job.and_then(|job| label(&job.metadata, labels::NAME));
+        let by_pod = || {
+            let job = self.platform.jobs.iter().find(|it| {
+                names(&it.declared.extensions.volumes, &it.name, claim)
+                    && super::runs::has_pod(it, self.observed)
+            });
+            job.map(|job| job.declared.name.as_str())
+        };
+        Some(format!("a run of job '{}'", by_job.or_else(by_pod)?))
+    }
+}
+
+/// Whether an existing claim allows only one writer.
+fn is_exclusive(claim: &str, observed: &Observed) -> bool {
+    let mut claims = observed.claims.iter();
+    let claim = claims.find(|it| it.metadata.name.as_deref() == Some(claim));
+    let modes = claim.and_then(|claim| claim.spec.as_ref()?.access_modes.as_ref());
+    modes.is_some_and(|modes| {
+        modes.iter().all(|mode| mode != "ReadWriteMany")
+            && modes.iter().any(|mode| mode != "ReadOnlyMany")
+    })
+}
+
+/// Whether one of the volumes of `owner` is the claim.
+fn names(declared: &[Volume], owner: &str, claim: &ObjectName) -> bool {
+    volumes::claim_names(declared, owner).any(|it| it == *claim)
+}
