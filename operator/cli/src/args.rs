@@ -11,7 +11,7 @@ Exit codes:
   1  an error: a file, the network, the API server, a command that was refused
   2  the command line is wrong, or does not fit the state of the cluster
   3  a manifest is not valid
-  4  an application is not ready, was not ready in time, or a revision is held back
+  4  an application is not ready, was not ready in time, a revision is held back, or a run has failed
 `plan` has its own exit codes.";
 
 const PLAN_HELP: &str = "\
@@ -90,6 +90,9 @@ pub(crate) enum Verb {
     /// Show the release of a new revision, and promote, abort, undo or pause it
     #[command(subcommand, after_help = RELEASE_HELP)]
     Release(Release),
+    /// Start a job of an application by hand, and list the runs
+    #[command(subcommand)]
+    Job(crate::job::Verb),
     /// Show queues and their messages, and put failed jobs back
     #[command(subcommand, after_help = QUEUE_HELP)]
     Queue(Queue),
@@ -445,7 +448,7 @@ pub(crate) fn verb_name(mut words: impl Iterator<Item = OsString>) -> Option<OsS
     None
 }
 
-fn duration(text: &str) -> Result<Duration, orlop_crds::duration::InvalidDuration> {
+pub(crate) fn duration(text: &str) -> Result<Duration, orlop_crds::duration::InvalidDuration> {
     let duration: orlop_crds::Duration = text.parse()?;
     Ok(Duration::from_millis(duration.as_millis()))
 }

@@ -3,7 +3,8 @@
 //! `render` validates manifests with the schema of the API server and plans with the operator's engine,
 //! without a cluster. `plan` runs the same engine over the objects of a cluster. `apply`, `status`, `why`
 //! and `release` show what the operator reports. `queue` shows and moves messages of brokers.
-//! `cache` shows the nodes and the hot keys of caches, and asks for failovers.
+//! `cache` shows the nodes and the hot keys of caches, and asks for failovers. `job` starts jobs and
+//! lists their runs.
 //!
 //! Results go to standard output, everything else to standard error. Scripts can rely on the exit codes:
 //! see [`Failure`].
@@ -16,6 +17,7 @@ mod encoding;
 mod failure;
 mod forward;
 mod init;
+mod job;
 mod manifest;
 mod object;
 mod output;
@@ -72,6 +74,7 @@ fn run(args: Args) -> Result<ExitCode, Failure> {
         Verb::Status(status) => cluster::block_on(status::run(&status, connection)),
         Verb::Why(why) => cluster::block_on(why::run(&why, connection)),
         Verb::Release(verb) => cluster::block_on(release::run(&verb, connection)),
+        Verb::Job(verb) => cluster::block_on(job::run(&verb, connection)),
         Verb::Queue(verb) => cluster::block_on(queue::run(&verb, connection)),
         Verb::Cache(verb) => cluster::block_on(cache::run(&verb, connection)),
     }?;

@@ -1,4 +1,4 @@
-//! Jobs of an application: scheduled, or once for each change.
+//! Jobs of an application: scheduled, once for each change, or by hand.
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::batch::v1::{CronJob, Job};
@@ -10,9 +10,10 @@ use orlop_crds::{
 use orlop_suites::{
     TestNamespace, WAIT_MAX, eventually, fixture, in_namespace, ready_object, with,
 };
-use serde_json::json;
+use serde_json::{Value, json};
 
 const IMAGE: &str = "orlop.dev/fixture-revision:1";
+const NODE: &str = "orlop.dev/fixture-mailer:1";
 
 #[tokio::test]
 async fn jobs_run_once_or_on_schedule_and_the_status_has_their_results() -> Result<()> {
@@ -21,19 +22,20 @@ async fn jobs_run_once_or_on_schedule_and_the_status_has_their_results() -> Resu
         let nightly = json!({
             "name": "nightly", "image": IMAGE, "args": failing, "retries": 0,
             "schedule": "* * * * *",
+            // With a volume for one writer, the operator starts the Jobs of the CronJob.
+            "volumes": [{"name": "data", "path": "/data", "claim": {"size": "16Mi"}}],
         });
         let seed = json!({
             "name": "seed", "image": IMAGE, "args": ["end"], "uses": [{"name": "web"}],
         });
-        let platform = with(
-            fixture("one-service")?,
-            "/spec/jobs",
-            json!([nightly, seed]),
-        )?;
+        let jobs = json!([nightly, seed, report("orlop.dev/fixture-mailer:typo")]);
+        let platform = with(fixture("one-service")?, "/spec/jobs", jobs)?;
         namespace.start(&platform).await?;
         let seeded = component(namespace, "seed").await?;
         let phases: Vec<_> = seeded.runs.iter().map(|run| run.phase).collect();
         ensure!(phases == [RunPhase::Succeeded], "{seeded:?}");
+
+        let platform = corrects_a_run_by_hand(namespace, platform).await?;
 
         eventually(WAIT_MAX, "the scheduled run has failed", async || {
             let nightly = component(namespace, "nightly").await?;
@@ -67,6 +69,49 @@ async fn jobs_run_once_or_on_schedule_and_the_status_has_their_results() -> Resu
         .await
     })
     .await
+}
+
+/// A job that only runs by hand. It connects once to a sidecar that listens late, and only on
+/// 127.0.0.1.
+fn report(image: &str) -> Value {
+    let node = |script: &str| json!(["/usr/bin/node", "-e", script]);
+    let connect = node("require('net').connect(5432, '127.0.0.1', () => process.exit())");
+    let listen = node(
+        "setTimeout(() => require('net').createServer().listen(5432, '127.0.0.1'), 3000);
+         process.on('SIGTERM', () => process.exit())",
+    );
+    json!({
+        "name": "report", "image": image, "command": connect, "retries": 0, "suspend": true,
+        "sidecars": [{
+            "name": "proxy", "image": NODE, "command": listen,
+            "probes": {"startup": {"exec": {"command": connect}, "timeoutSeconds": 10}},
+        }],
+    })
+}
+
+/// Returns the manifest with the right image.
+async fn corrects_a_run_by_hand(namespace: &TestNamespace, platform: Value) -> Result<Value> {
+    let name = platform["metadata"]["name"].as_str().context("no name")?;
+    let run = ["job", "run", name, "report", "-n", namespace.name()];
+    namespace.cluster.orlop_succeeds(&run).await?;
+    eventually(WAIT_MAX, "the status names the wrong image", async || {
+        let message = component(namespace, "report").await?.message;
+        let message = message.unwrap_or_default();
+        ensure!(message.contains("typo' cannot be pulled"), "{message}");
+        Ok(())
+    })
+    .await?;
+    let corrected = with(platform.clone(), "/spec/jobs/2", report(NODE))?;
+    namespace.apply(&corrected).await?;
+    let wait = [&run[..], &["--wait"]].concat();
+    namespace.cluster.orlop_succeeds(&wait).await?;
+    let runs = component(namespace, "report").await?.runs;
+    let phases: Vec<_> = runs.iter().map(|run| run.phase).collect();
+    ensure!(
+        phases == [RunPhase::Succeeded, RunPhase::Cancelled],
+        "{runs:?}"
+    );
+    Ok(corrected)
 }
 
 async fn component(namespace: &TestNamespace, name: &str) -> Result<ComponentStatus> {
