@@ -35,7 +35,7 @@ async fn jobs_run_once_or_on_schedule_and_the_status_has_their_results() -> Resu
         let phases: Vec<_> = seeded.runs.iter().map(|run| run.phase).collect();
         ensure!(phases == [RunPhase::Succeeded], "{seeded:?}");
 
-        let platform = corrects_a_run_by_hand(namespace, platform).await?;
+        let platform = corrects_a_run_by_hand(namespace, &platform).await?;
 
         eventually(WAIT_MAX, "the scheduled run has failed", async || {
             let nightly = component(namespace, "nightly").await?;
@@ -90,7 +90,7 @@ fn report(image: &str) -> Value {
 }
 
 /// Returns the manifest with the right image.
-async fn corrects_a_run_by_hand(namespace: &TestNamespace, platform: Value) -> Result<Value> {
+async fn corrects_a_run_by_hand(namespace: &TestNamespace, platform: &Value) -> Result<Value> {
     let name = platform["metadata"]["name"].as_str().context("no name")?;
     let run = ["job", "run", name, "report", "-n", namespace.name()];
     namespace.cluster.orlop_succeeds(&run).await?;

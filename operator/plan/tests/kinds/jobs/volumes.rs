@@ -25,6 +25,8 @@ fn concurrent_runs_take_turns_unless_the_volume_allows_several_writers() {
         application.run_schedule_for("shop-import-2", at("13:00"));
         application.request("1");
         assert_eq!(application.started().len(), at_once, "{mode}");
+        let affinity = &json!(application.jobs()[0])["spec"]["template"]["spec"]["affinity"];
+        assert_eq!(affinity["podAntiAffinity"].is_object(), at_once == 1);
         application.end("shop-import-1", "Complete");
         assert_eq!(application.started().len(), at_once.max(2), "{mode}");
     }
@@ -66,6 +68,21 @@ fn jobs_with_one_claim_run_one_after_another_also_after_a_renaming() {
     assert_eq!(application.started(), [&**export]);
     application.end(export, "Complete");
     assert!(application.started()[0].starts_with("shop-import-"));
+}
+
+#[test]
+fn a_job_waits_for_a_pod_of_somebody_else() {
+    let mut application = Application::new(&scheduled(&json!({})));
+    let volumes = existing_claim(&mut application);
+    let pod = json!({"metadata": {"name": "debug"}, "spec": {
+        "containers": [{"name": "shell", "volumeMounts": [{"name": "data", "mountPath": "/data"}]}],
+        "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "shop-web-data"}}],
+    }});
+    application.further.pods_with_claims = vec![serde_json::from_value(pod).unwrap()];
+    application.declare(&json!([{"name": "import", "image": "acme/shop:1", "volumes": volumes}]));
+    assert_eq!(application.started(), [""; 0]);
+    let message = application.component().message.as_ref().unwrap();
+    assert!(message.contains("Pod 'debug' uses it"), "{message}");
 }
 
 #[test]

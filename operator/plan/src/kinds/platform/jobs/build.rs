@@ -11,7 +11,7 @@ use k8s_openapi::{
 };
 use orlop_crds::{Duration, app_platform::JobComponent};
 
-use super::REQUEST;
+use super::{REQUEST, volumes::SingleWriter};
 use crate::{
     kinds::{
         platform::{
@@ -41,6 +41,7 @@ pub(super) fn cron_job(
     platform: &ValidatedPlatform,
     job: &ValidatedJob,
     schedule: &str,
+    spec: JobSpec,
     users: &Users,
 ) -> CronJob {
     let declared = &job.declared;
@@ -61,7 +62,7 @@ pub(super) fn cron_job(
                     labels: Some(labels_of(platform, job)),
                     ..ObjectMeta::default()
                 }),
-                spec: Some(job_spec(platform, job, users)),
+                spec: Some(spec),
             },
         },
         ..CronJob::default()
@@ -74,6 +75,7 @@ pub(super) fn waiting_job(
     job: &ValidatedJob,
     name: String,
     request: Option<&str>,
+    spec: JobSpec,
     users: &Users,
 ) -> Job {
     let mut metadata = metadata(platform, job, name, users);
@@ -85,7 +87,7 @@ pub(super) fn waiting_job(
         metadata,
         spec: Some(JobSpec {
             suspend: Some(true),
-            ..job_spec(platform, job, users)
+            ..spec
         }),
         ..Job::default()
     }
@@ -119,9 +121,15 @@ pub(super) fn unchanged(live: &ObjectMeta) -> ObjectMeta {
     }
 }
 
-fn job_spec(platform: &ValidatedPlatform, job: &ValidatedJob, users: &Users) -> JobSpec {
+pub(super) fn job_spec(
+    platform: &ValidatedPlatform,
+    job: &ValidatedJob,
+    users: &Users,
+    volumes: &SingleWriter<'_>,
+) -> JobSpec {
     let declared = &job.declared;
-    let template = template(platform, job, users);
+    let mut template = template(platform, job, users);
+    volumes.guard(&mut template);
     job::spec(template, declared.retries() + 1, declared.timeout())
 }
 

@@ -84,13 +84,15 @@ impl<'a> Runs<'a> {
         let users = self.users();
         let claims = build::claims(platform, job).into_iter().map(Object::from);
         let mut objects: Vec<Object> = claims.collect();
+        let spec = build::job_spec(platform, job, &users, &self.volumes);
         if let Some(schedule) = &job.declared.schedule {
-            let mut desired = build::cron_job(platform, job, schedule, &users);
+            let mut desired = build::cron_job(platform, job, schedule, spec.clone(), &users);
             schedule::hold_if_needed(&mut desired, self.cron_job(), self.must_hold(), self.now);
             objects.push(desired.into());
         }
         for (name, request) in self.new_jobs() {
-            objects.push(build::waiting_job(platform, job, name, request, &users).into());
+            let new = build::waiting_job(platform, job, name, request, spec.clone(), &users);
+            objects.push(new.into());
         }
         objects.extend(self.starting().map(build::started).map(Object::from));
         objects

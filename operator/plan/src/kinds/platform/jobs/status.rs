@@ -15,7 +15,11 @@ use super::{
 };
 use crate::{
     Kind, ObjectName,
-    kube::{diagnosis::Cause, labels, text::shorten},
+    kube::{
+        diagnosis::{Cause, RETRIED},
+        labels,
+        text::shorten,
+    },
     program::job,
 };
 
@@ -151,7 +155,7 @@ impl Runs<'_> {
                     return cause(reason, format!("does not run: {message}"));
                 }
                 let why = job::last_failure(job, self.observed)?;
-                cause(Reason::Progressing, format!("{why}; it is retried"))
+                cause(Reason::Progressing, format!("{why}{RETRIED}"))
             }
         }
     }

@@ -2,18 +2,18 @@
 
 use std::slice;
 
-use k8s_openapi::api::batch::v1::Job;
-use orlop_crds::{
-    Reason,
-    pod::{Claim, Volume},
-};
+use k8s_openapi::api::{batch::v1::Job, core::v1::PodTemplateSpec};
+use orlop_crds::{Reason, pod::Volume, release::ReleaseRecord};
 
 use super::label;
 use crate::{
     Kind, Object, ObjectName, Observed,
     kinds::platform::validate::{ValidatedJob, ValidatedPlatform},
     kube::{diagnosis::Cause, labels},
-    program::{job, volumes},
+    program::{
+        job,
+        volumes::{self, ExclusiveClaims, Mounter},
+    },
 };
 
 /// Claims, ConfigMaps and Secrets of the jobs' volumes, which are read by name.
@@ -70,6 +70,7 @@ pub(super) struct SingleWriter<'a> {
     observed: &'a Observed,
     /// Names of the volume and of its claim.
     claims: Vec<(&'a str, ObjectName)>,
+    all: ExclusiveClaims,
 }
 
 impl<'a> SingleWriter<'a> {
@@ -79,15 +80,16 @@ impl<'a> SingleWriter<'a> {
         observed: &'a Observed,
     ) -> Self {
         let claims = job.declared.extensions.volumes.iter().filter_map(|volume| {
-            let claim = volumes::claim_names(slice::from_ref(volume), &job.name).next()?;
-            let own = volume.claim.as_ref().map(Claim::is_exclusive);
-            let is_exclusive = own.unwrap_or_else(|| is_exclusive(&claim.name, observed));
-            is_exclusive.then_some((volume.name.as_str(), claim))
+            let declared = slice::from_ref(volume);
+            exclusive(job, declared, observed).volume()?;
+            let claim = volumes::claim_names(declared, &job.name).next()?;
+            Some((volume.name.as_str(), claim))
         });
         Self {
             platform,
             observed,
             claims: claims.collect(),
+            all: exclusive(job, &job.declared.extensions.volumes, observed),
         }
     }
 
@@ -95,11 +97,22 @@ impl<'a> SingleWriter<'a> {
         self.claims.is_empty()
     }
 
+    /// Lets the scheduler keep the pods away from other writers. This covers a retry, and a workload
+    /// that starts in the same moment.
+    pub(super) fn guard(&self, template: &mut PodTemplateSpec) {
+        self.all.guard(template, None);
+    }
+
     /// Who has one of the claims, as the end of a sentence about the job. `starting`: Jobs that this
     /// pass starts.
     pub(super) fn in_use(&self, starting: &[&Job]) -> Option<Cause> {
         self.shared()
             .or_else(|| self.used_by(|claim| self.run(claim, starting)))
+            .or_else(|| {
+                let Cause { reason, message } = self.all.in_use(self.observed)?;
+                let message = format!("waits for its volume: {message}");
+                Some(Cause { reason, message })
+            })
     }
 
     /// As [`Self::in_use`], for a service or worker pool. No run starts while that one has replicas.
@@ -172,15 +185,15 @@ impl<'a> SingleWriter<'a> {
     }
 }
 
-/// Whether an existing claim allows only one writer.
-fn is_exclusive(claim: &str, observed: &Observed) -> bool {
-    let mut claims = observed.claims.iter();
-    let claim = claims.find(|it| it.metadata.name.as_deref() == Some(claim));
-    let modes = claim.and_then(|claim| claim.spec.as_ref()?.access_modes.as_ref());
-    modes.is_some_and(|modes| {
-        modes.iter().all(|mode| mode != "ReadWriteMany")
-            && modes.iter().any(|mode| mode != "ReadOnlyMany")
-    })
+/// Those of the `volumes` of a job that allow one writer. Each run is another workload to the next.
+fn exclusive(job: &ValidatedJob, volumes: &[Volume], observed: &Observed) -> ExclusiveClaims {
+    let mounter = Mounter {
+        kind: Kind::Job,
+        name: &job.name,
+        volumes,
+        record: &ReleaseRecord::default(),
+    };
+    ExclusiveClaims::new(&mounter, observed)
 }
 
 /// Whether one of the volumes of `owner` is the claim.
