@@ -96,7 +96,7 @@ impl ProxyClient {
         name: &str,
         work: impl Future<Output = Result<()>>,
     ) -> Result<Keys> {
-        let mut done = Ok(());
+        let (work, mut done) = (Box::pin(work), Ok(()));
         let work = async {
             done = work.await.with_context(|| format!("{name} has failed"));
             Ok(())
