@@ -74,6 +74,14 @@ impl Cluster {
         &self.namespace
     }
 
+    /// The same connection for another namespace.
+    pub(crate) fn in_namespace(&self, namespace: &str) -> Self {
+        Self {
+            client: self.client(),
+            namespace: namespace.to_owned(),
+        }
+    }
+
     /// Reads the services and worker pools of a namespace. Their status says which revision serves.
     pub(crate) async fn released(&self, namespace: &str) -> anyhow::Result<Vec<Report>> {
         let mut reports = Vec::new();

@@ -58,6 +58,14 @@ macro_rules! kinds {
                 }
             }
         }
+
+        impl From<AnyObject> for orlop_plan::Object {
+            fn from(object: AnyObject) -> Self {
+                match object {
+                    $(AnyObject::$kind(object) => Self::$kind(object),)*
+                }
+            }
+        }
     };
 }
 

@@ -116,15 +116,6 @@ impl Serving {
         }
     }
 
-    /// Returns the revision that is being released and does not serve yet.
-    pub(crate) fn next_revision(&self) -> Option<&str> {
-        let release = self.release.as_ref()?;
-        release
-            .phase
-            .is_before_switch()
-            .then_some(release.to.as_str())
-    }
-
     pub(crate) fn is_paused(&self) -> bool {
         let release = self.release.as_ref();
         release.is_some_and(|release| release.paused_since.is_some())
@@ -245,11 +236,6 @@ impl Report {
 
     pub(crate) fn title(&self) -> String {
         format!("{}/{}", self.kind, self.name)
-    }
-
-    /// Returns the command that applies a verb of `orlop release` to this object.
-    pub(crate) fn release_command(&self, verb: &str) -> String {
-        format!("`orlop release {verb} {} -n {}`", self.name, self.namespace)
     }
 
     pub(crate) fn known_reason(&self) -> Option<Reason> {

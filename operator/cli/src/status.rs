@@ -134,7 +134,7 @@ fn details(report: &Report, style: Style) -> String {
     }
     lines.extend(report.warnings().map(printable));
     if let Some(revision) = &report.serving.revision {
-        lines.push(format!("revision {revision} is served"));
+        lines.push(format!("revision {revision} is active"));
     }
     lines.extend(release(report));
     lines.push(String::new());
@@ -333,7 +333,7 @@ edge       True   Available                  2/2
             "\
 AppService/shop-web  Starting  2/2
 0 of 2 replicas are ready
-revision 0a0a0a0a0a is served
+revision 0a0a0a0a0a is active
 release 0a0a0a0a0a -> 0b0b0b0b0b: Starting, paused
 revision 0c0c0c0c0c is held back: a user returned to another revision
 "

@@ -2,17 +2,23 @@
 //! how to undo the change.
 
 mod location;
+mod namespace;
 
-use orlop_crds::{Reason, release::ReleasePhase};
+use std::collections::{BTreeMap, btree_map::Entry};
 
+use jiff::Timestamp;
+use orlop_crds::Reason;
+use orlop_plan::explain::{Blamed, Facts};
+
+use self::namespace::Namespace;
 use crate::{
     Failure,
     args::{Connection, Why},
     cluster::{Cluster, Scope},
     manifest::Source,
-    object::{AnyObject, StoredObject},
+    object::StoredObject,
     output,
-    report::{Cause, Report, Serving},
+    report::{Cause, Report},
     terminal::{Level, Style, printable},
 };
 
@@ -20,37 +26,25 @@ pub(crate) async fn run(args: &Why, connection: &Connection) -> Result<(), Failu
     let source = args.file.as_deref().map(Source::read).transpose()?;
     let sources: Vec<_> = source.into_iter().collect();
     let cluster = Cluster::connect(connection).await?;
-    let found = match &args.name {
+    let mut asked = match &args.name {
         Some(name) => vec![cluster.named(name).await?],
         None if args.all_namespaces => cluster.find(Scope::All).await?,
         None => cluster.find(Scope::Namespace).await?,
     };
-    let reports: Vec<_> = found.iter().map(StoredObject::report).collect();
-    // The status of a component says which of its revisions serves.
-    let components = match &args.name {
-        Some(_) => cluster.released(cluster.namespace()).await?,
-        None => reports.clone(),
-    };
-    let asked: Vec<_> = reports
-        .iter()
-        .filter(|report| args.name.is_some() || report.application.is_none())
-        .collect();
-    let not_ready: Vec<_> = asked.iter().filter(|report| !report.ready).collect();
-    if not_ready.is_empty() {
-        return Ok(output::print(&all_ready(&asked))?);
+    asked.retain(|object| args.name.is_some() || object.report().application.is_none());
+    let reports: Vec<_> = asked.iter().map(StoredObject::report).collect();
+    let not_ready = reports.iter().filter(|report| !report.ready);
+    let titles: Vec<_> = not_ready.map(Report::title).collect();
+    if titles.is_empty() {
+        return Ok(output::print(&all_ready(&reports))?);
     }
     let style = Style::of(&std::io::stdout());
-    let explained: Vec<_> = not_ready
-        .iter()
-        .map(|report| explain(report, &components, &sources, style))
-        .collect();
-    output::print(&(explained.join("\n") + "\n"))?;
-    let titles: Vec<_> = not_ready.iter().map(|report| report.title()).collect();
+    output::print(&(explain_all(&cluster, &asked, &sources, style).await? + "\n"))?;
     let message = format!("not ready: {}", titles.join(", "));
     Err(Failure::NotReady(message))
 }
 
-fn all_ready(reports: &[&Report]) -> String {
+fn all_ready(reports: &[Report]) -> String {
     let first = match reports {
         [] => return "there are no objects here\n".to_owned(),
         [report] => format!(
@@ -60,35 +54,69 @@ fn all_ready(reports: &[&Report]) -> String {
         ),
         all => format!("all {} are ready", all.len()),
     };
-    let warnings = reports.iter().flat_map(|report| report.warnings());
+    let warnings = reports.iter().flat_map(Report::warnings);
     // The message of an application ends with its first warning.
     let warnings = warnings.map(printable).filter(|it| !first.ends_with(it));
     let lines = warnings.map(|warning| format!("  but {warning}\n"));
     format!("{first}\n{}", lines.collect::<String>())
 }
 
-/// Explains one object that is not ready. `components` are the reports of released components.
-pub(crate) fn explain(
-    report: &Report,
-    components: &[Report],
+/// Explains those of the objects that are not ready.
+pub(crate) async fn explain_all(
+    cluster: &Cluster,
+    objects: &[StoredObject],
+    sources: &[Source],
+    style: Style,
+) -> anyhow::Result<String> {
+    let mut namespaces = BTreeMap::new();
+    let mut explained = Vec::new();
+    for object in objects {
+        let report = object.report();
+        if report.ready {
+            continue;
+        }
+        let namespace = match namespaces.entry(report.namespace.clone()) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => new.insert(Namespace::read(cluster, &report.namespace).await?),
+        };
+        explained.push(explain(object, namespace, sources, style));
+    }
+    Ok(explained.join("\n"))
+}
+
+fn explain(
+    stored: &StoredObject,
+    namespace: &Namespace,
     sources: &[Source],
     style: Style,
 ) -> String {
-    let problem = Problem::of(report);
-    let released = released(report, &problem, components);
+    let report = stored.report();
+    let problem = Problem::of(&report);
+    let facts = Facts {
+        object: &stored.object.clone().into(),
+        cause: Blamed {
+            component: &problem.component,
+            object: &problem.object,
+            fix: &problem.fix,
+        },
+        objects: namespace.objects.iter().collect(),
+        pods: namespace.pods.as_ref().map(|pods| pods.iter().collect()),
+        now: Timestamp::now(),
+    };
+    let explanation = facts.explain();
     let reason = style.paint(&report.reason, Level::of(false, report.stalled));
     let mut lines = vec![format!("{} is not ready: {reason}", report.title())];
     let mut add = |name: &str, text: &str| lines.push(format!("  {name:<6} {}", printable(text)));
     add("cause", &problem.text);
-    if let Some(fix) = fix(report, &problem, released) {
-        add("fix", &fix);
+    if let Some(fix) = &explanation.fix {
+        add("fix", fix);
     }
-    let find = |source| location::find(source, report, &problem);
+    let find = |source| location::find(source, &report, &problem);
     if let Some(location) = sources.iter().find_map(find) {
         add("place", &location);
     }
-    add("users", &effect_on_users(report, &problem, released));
-    add("undo", &undo(report, released));
+    add("users", &explanation.users.to_string());
+    add("undo", &explanation.undo.to_string());
     lines.join("\n")
 }
 
@@ -152,139 +180,6 @@ impl From<&Cause> for Problem {
             text,
             fix: fix.clone(),
         }
-    }
-}
-
-/// Returns the service or the worker pool with the problem: the object itself, or a component of it.
-fn released<'a>(
-    report: &'a Report,
-    problem: &Problem,
-    components: &'a [Report],
-) -> Option<&'a Report> {
-    if AnyObject::RELEASED.contains(&report.kind) {
-        return Some(report);
-    }
-    let name = format!("{}-{}", report.name, problem.component);
-    components
-        .iter()
-        .filter(|component| AnyObject::RELEASED.contains(&component.kind))
-        .find(|component| component.name == name && component.namespace == report.namespace)
-}
-
-/// Returns what corrects the problem. For a decision about a release, these are commands.
-fn fix(report: &Report, problem: &Problem, released: Option<&Report>) -> Option<String> {
-    let reason = report.known_reason();
-    let general = Some(problem.fix.as_str()).filter(|fix| !fix.is_empty());
-    let general = general.or_else(|| reason.map(Reason::fix))?;
-    let Some(released) = released else {
-        return Some(general.to_owned());
-    };
-    let promote = released.release_command("promote");
-    Some(match reason {
-        Some(Reason::AwaitingPromotion) => {
-            format!("{promote}, or {}", released.release_command("abort"))
-        }
-        Some(Reason::ReleaseHeld) => {
-            format!("declare another revision, or release this one: {promote}")
-        }
-        Some(Reason::MigrationFailed) => {
-            format!("correct `release.migrate`, or correct the cause and try again: {promote}")
-        }
-        _ if released.serving.is_paused() => format!(
-            "{general}; the release is paused: {}",
-            released.release_command("resume")
-        ),
-        _ => general.to_owned(),
-    })
-}
-
-fn effect_on_users(report: &Report, problem: &Problem, released: Option<&Report>) -> String {
-    match released {
-        Some(released) if released.kind == "AppService" => effect_of_service(&released.serving),
-        Some(released) => effect_of_workers(&released.serving)
-            .unwrap_or_else(|| effect_of_component(report, problem)),
-        None => effect_of_component(report, problem),
-    }
-}
-
-fn effect_of_service(serving: &Serving) -> String {
-    let held = serving.hold.as_ref().map(|hold| hold.revision.as_str());
-    match (&serving.revision, serving.next_revision(), held) {
-        (Some(old), _, Some(held)) if serving.ready_replicas > 0 => {
-            format!("nothing: revision {old} answers, {held} is held back")
-        }
-        (Some(old), Some(new), _) if serving.ready_replicas > 0 => {
-            let phase = serving.release.as_ref().map(|release| release.phase);
-            let missing = match phase {
-                Some(ReleasePhase::Migrating) => "is not started before it is migrated",
-                Some(ReleasePhase::Gated) => "is not served before it is promoted",
-                _ => "is not served before it is ready",
-            };
-            format!("nothing: revision {old} answers, {new} {missing}")
-        }
-        (Some(revision), ..) if serving.ready_replicas > 0 => {
-            let replicas = match serving.ready_replicas {
-                1 => "1 replica".to_owned(),
-                count => format!("{count} replicas"),
-            };
-            format!("requests are answered by {replicas} of revision {revision}")
-        }
-        _ => "requests are not answered: no replica is ready".to_owned(),
-    }
-}
-
-/// `None` if the declared revision takes the jobs.
-fn effect_of_workers(serving: &Serving) -> Option<String> {
-    let old = serving.revision.as_ref()?;
-    let held = serving.hold.as_ref().map(|hold| hold.revision.as_str());
-    let other = match (held, serving.next_revision()) {
-        (Some(held), _) => format!("{held} is held back"),
-        (None, Some(new)) => format!("{new} is being released"),
-        (None, None) => return None,
-    };
-    Some(format!(
-        "nothing: workers of revision {old} take the jobs, {other}"
-    ))
-}
-
-fn effect_of_component(report: &Report, problem: &Problem) -> String {
-    let component = report
-        .components
-        .iter()
-        .find(|component| component.name == problem.component);
-    let (kind, name, count) = match component {
-        Some(component) => (
-            component.kind.as_str(),
-            &component.name,
-            component.replicas.as_deref(),
-        ),
-        None => (report.kind, &report.name, Some(report.summary.as_str())),
-    };
-    match (kind, count.filter(|count| !count.is_empty())) {
-        ("WorkerPool", Some(count)) => format!(
-            "{count} workers of {name} are ready; jobs wait in the queue: `orlop queue list` counts them"
-        ),
-        ("DatabaseTier" | "CacheTier" | "BrokerTier", Some(count)) => {
-            format!("{count} nodes of {name} are ready; components that use it can fail")
-        }
-        ("Deployment", Some(count)) => format!("{count} replicas of {name} are ready"),
-        _ => "it does not answer yet".to_owned(),
-    }
-}
-
-fn undo(report: &Report, released: Option<&Report>) -> String {
-    const APPLY: &str = "apply the manifest as it was before";
-    const NOTHING: &str = "there is no earlier revision to go back to";
-    let Some(released) = released else {
-        let is_application = report.kind == "AppPlatform";
-        return if is_application { NOTHING } else { APPLY }.to_owned();
-    };
-    let serving = &released.serving;
-    match (&serving.revision, serving.next_revision(), &serving.hold) {
-        (Some(served), _, Some(_)) => format!("{APPLY}: revision {served} is still served"),
-        (Some(old), Some(_), None) => format!("{APPLY}: revision {old} still runs and is served"),
-        (Some(_), None, None) => APPLY.to_owned(),
-        (None, ..) => NOTHING.to_owned(),
     }
 }
 

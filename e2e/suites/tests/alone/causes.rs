@@ -157,7 +157,8 @@ impl Fault<'_> {
             row.contains("False") && row.contains(reason),
             "`kubectl get` shows {row}"
         );
-        ensure_explained(namespace, name, facts).await?;
+        let explained = [&facts[..], &["there is no earlier state to go back to"]].concat();
+        ensure_explained(namespace, name, &explained).await?;
         let named = began.elapsed();
         figure_seconds(&format!("causes.{name}"), named);
         ensure!(named < NAMED_WITHIN, "{reason} was named after {named:?}");

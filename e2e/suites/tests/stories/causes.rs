@@ -105,7 +105,8 @@ async fn an_api_whose_tables_cannot_be_migrated_names_the_column() -> Result<()>
         let facts = ["amount", "new field"];
         wait_for_reason(namespace, &changed, "CrashLooping", &facts, WAIT_MAX).await?;
         figure_seconds("causes.migration", began.elapsed());
-        ensure_explained(namespace, "items", &facts).await
+        let explained = [&facts[..], &["nothing: revision", "is still in use"]].concat();
+        ensure_explained(namespace, "items", &explained).await
     })
     .await
 }

@@ -13,6 +13,7 @@ use crate::{
     Failure,
     cluster::Cluster,
     manifest::Source,
+    object::StoredObject,
     output,
     report::{Report, known_reason},
     terminal::{Level, Style},
@@ -32,29 +33,30 @@ pub(super) async fn run(
     sources: &[Source],
     timeout: Duration,
 ) -> Result<(), Failure> {
-    let (reports, end) = match wait(cluster, applied, timeout).await? {
+    let (objects, end) = match wait(cluster, applied, timeout).await? {
         Outcome::Ready => return Ok(()),
-        Outcome::Stalled(reports) => (reports, String::new()),
-        Outcome::NeedsDecision(reports) => (
-            reports,
+        Outcome::Stalled(objects) => (objects, String::new()),
+        Outcome::NeedsDecision(objects) => (
+            objects,
             "\nwaiting does not help: a release waits for your decision".to_owned(),
         ),
-        Outcome::TimedOut(reports) => {
+        Outcome::TimedOut(objects) => {
             let end = format!("\nnot ready within {} s", timeout.as_secs());
-            (reports, end)
+            (objects, end)
         }
     };
-    let explained = explain(cluster, &reports, sources).await?;
+    let style = Style::of(&std::io::stderr());
+    let explained = why::explain_all(cluster, &objects, sources, style).await?;
     Err(Failure::NotReady(explained + &end))
 }
 
 enum Outcome {
     Ready,
     /// An object stays stalled.
-    Stalled(Vec<Report>),
+    Stalled(Vec<StoredObject>),
     /// Only releases are not ready. A user must promote or continue them.
-    NeedsDecision(Vec<Report>),
-    TimedOut(Vec<Report>),
+    NeedsDecision(Vec<StoredObject>),
+    TimedOut(Vec<StoredObject>),
 }
 
 async fn wait(
@@ -66,20 +68,21 @@ async fn wait(
     let mut progress = Progress::new();
     let mut stalled_since: Option<Instant> = None;
     loop {
-        let mut reports = Vec::new();
+        let mut objects = Vec::new();
         for object in applied {
             let stored = object.read(cluster).await?;
             let stored = stored.with_context(|| {
                 format!("{} was deleted in {}", object.title(), object.namespace)
             })?;
-            reports.push(stored.report());
+            objects.push(stored);
         }
+        let reports: Vec<_> = objects.iter().map(StoredObject::report).collect();
         progress.show(&reports)?;
         if reports.iter().all(|report| report.ready) {
             return Ok(Outcome::Ready);
         }
         if needs_decision(&reports) && !promotes_itself(cluster, &reports).await? {
-            return Ok(Outcome::NeedsDecision(reports));
+            return Ok(Outcome::NeedsDecision(objects));
         }
         if reports.iter().any(|report| report.stalled) {
             stalled_since.get_or_insert_with(Instant::now);
@@ -87,10 +90,10 @@ async fn wait(
             stalled_since = None;
         }
         if stalled_since.is_some_and(|since| since.elapsed() >= STALL_LIMIT) {
-            return Ok(Outcome::Stalled(reports));
+            return Ok(Outcome::Stalled(objects));
         }
         if Instant::now() >= deadline {
-            return Ok(Outcome::TimedOut(reports));
+            return Ok(Outcome::TimedOut(objects));
         }
         tokio::time::sleep(REFRESH).await;
     }
@@ -132,20 +135,6 @@ async fn promotes_itself(cluster: &Cluster, reports: &[Report]) -> anyhow::Resul
         }
     }
     Ok(false)
-}
-
-async fn explain(
-    cluster: &Cluster,
-    reports: &[Report],
-    sources: &[Source],
-) -> anyhow::Result<String> {
-    let style = Style::of(&std::io::stderr());
-    let mut explained = Vec::new();
-    for report in reports.iter().filter(|report| !report.ready) {
-        let components = cluster.released(&report.namespace).await?;
-        explained.push(why::explain(report, &components, sources, style));
-    }
-    Ok(explained.join("\n"))
 }
 
 /// Shows one line per component. On a terminal, new lines replace the old ones. Elsewhere, only changed

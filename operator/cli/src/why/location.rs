@@ -12,9 +12,11 @@ pub(super) fn find(source: &Source, report: &Report, problem: &Problem) -> Optio
         .documents
         .iter()
         .map(|document| (document, document.to_value()))
-        .find(|(_, value)| {
+        .filter(|(_, value)| {
             value["kind"] == report.kind && value["metadata"]["name"] == report.name.as_str()
-        })?;
+        })
+        // A file can have the same application for several namespaces.
+        .min_by_key(|(_, value)| value["metadata"]["namespace"] != report.namespace.as_str())?;
     let spec = &value["spec"];
     let path = match report.kind {
         "AppPlatform" => component(spec, &problem.component).unwrap_or("spec.edge".to_owned()),
@@ -57,13 +59,14 @@ fn job(object: &str) -> Option<&'static str> {
 
 /// Returns the path of a component of an application.
 fn component(spec: &Value, name: &str) -> Option<String> {
-    const LISTS: [&str; 6] = [
+    const LISTS: [&str; 7] = [
         "databases",
         "caches",
         "brokers",
         "apis",
         "services",
         "workers",
+        "jobs",
     ];
     LISTS.into_iter().find_map(|list| {
         let mut components = spec[list].as_array()?.iter();

@@ -1,3 +1,4 @@
+use orlop_plan::{Kind, Object, labels};
 use serde_json::{Value, json};
 
 use super::*;
@@ -30,40 +31,59 @@ fn conditions(reason: &str, message: &str) -> Value {
     json!([condition("Ready"), condition("Stalled")])
 }
 
-fn report(kind: &str, value: Value) -> Report {
-    StoredObject::from_value(kind, value).unwrap().report()
+fn stored(kind: &str, value: Value) -> StoredObject {
+    StoredObject::from_value(kind, value).unwrap()
 }
 
 /// An application of an operator that writes no `status.cause`.
-fn platform(reason: &str, message: &str) -> Report {
+fn platform(reason: &str, message: &str) -> StoredObject {
     platform_with(&json!({"conditions": conditions(reason, message)}))
 }
 
-fn platform_with(status: &Value) -> Report {
-    let metadata = json!({"name": "shop", "namespace": "test", "generation": 2});
-    report(
+fn platform_with(status: &Value) -> StoredObject {
+    let metadata = json!({"name": "shop", "namespace": "test", "uid": "shop", "generation": 2});
+    stored(
         "AppPlatform",
         json!({"metadata": metadata, "spec": {}, "status": status}),
     )
 }
 
-fn service(status: &Value) -> Report {
-    let metadata = json!({"name": "shop-web", "namespace": "test", "generation": 2});
+fn metadata(name: &str, owner_kind: &str, owner: &str) -> Value {
+    let labels =
+        json!({labels::OWNER_KIND: owner_kind, labels::OWNER_NAME: owner, labels::REVISION: "1"});
+    json!({"name": name, "namespace": "test", "generation": 2, "labels": labels})
+}
+
+fn service(status: &Value) -> StoredObject {
+    let metadata = metadata("shop-web", "AppPlatform", "shop");
     let spec = json!({"image": "acme/nope:1", "port": 3000});
-    report(
+    stored(
         "AppService",
         json!({"metadata": metadata, "spec": spec, "status": status}),
     )
 }
 
 /// A service that releases revision 2 while revision 1 serves.
-fn released_service() -> Report {
-    service(&json!({
+fn releasing() -> Namespace {
+    let web = service(&json!({
         "activeRevision": "1",
-        "readyReplicas": 2,
-        "release": {"phase": "Starting", "from": "1", "to": "2", "fromReplicas": 2,
+        "release": {"phase": "Starting", "from": "1", "to": "2", "fromReplicas": 1,
             "begun": "2026-01-01T00:00:00.000000Z", "since": "2026-01-01T00:00:00Z"},
-    }))
+    }));
+    let metadata = |name| metadata(name, "AppService", "shop-web");
+    let selector = json!({"selector": {labels::REVISION: "1"}});
+    let service = json!({"metadata": metadata("shop-web"), "spec": selector});
+    let revision = json!({"metadata": metadata("shop-web-1"), "revision": 1});
+    let ready = json!({"conditions": [{"type": "Ready", "status": "True"}]});
+    let pod = json!({"metadata": metadata("shop-web-1-a"), "status": ready});
+    Namespace {
+        objects: vec![
+            web.object.into(),
+            Object::from_value(Kind::Service, service).unwrap(),
+            Object::from_value(Kind::ControllerRevision, revision).unwrap(),
+        ],
+        pods: Some(vec![serde_json::from_value(pod).unwrap()]),
+    }
 }
 
 fn source() -> Source {
@@ -80,15 +100,15 @@ fn a_failed_release_is_explained_with_its_line_and_the_revision_that_serves() {
         ),
     );
     assert_eq!(
-        explain(&report, &[released_service()], &[source()], Style::PLAIN),
+        explain(&report, &releasing(), &[source()], Style::PLAIN),
         format!(
             "\
 AppPlatform/shop is not ready: ImagePullFailed
   cause  web/Deployment/shop-web-2: image 'acme/nope:1' cannot be fetched; revision 1 is still served
   fix    {}
   place  app.yaml:10 (spec.services[1].image)
-  users  nothing: revision 1 answers, 2 is not served before it is ready
-  undo   apply the manifest as it was before: revision 1 still runs and is served",
+  users  nothing: revision 1 answers, 2 waits for its pods
+  undo   take back the change, or run `orlop release abort shop-web -n test`: revision 1 is still in use",
             Reason::ImagePullFailed.fix()
         )
     );
@@ -107,14 +127,14 @@ fn the_fields_of_the_status_are_used_and_not_its_message() {
         },
     }));
     assert_eq!(
-        explain(&report, &[released_service()], &[source()], Style::PLAIN),
+        explain(&report, &releasing(), &[source()], Style::PLAIN),
         "\
 AppPlatform/shop is not ready: ImagePullFailed
   cause  web/Deployment/shop-web-2: image 'acme/nope:1' cannot be fetched
   fix    correct the image
   place  app.yaml:10 (spec.services[1].image)
-  users  nothing: revision 1 answers, 2 is not served before it is ready
-  undo   apply the manifest as it was before: revision 1 still runs and is served"
+  users  nothing: revision 1 answers, 2 waits for its pods
+  undo   take back the change, or run `orlop release abort shop-web -n test`: revision 1 is still in use"
     );
 }
 
@@ -125,7 +145,12 @@ fn a_cause_of_an_older_spec_is_ignored() {
         "cause": {"component": "web", "object": "Pod/a", "detail": "old", "fix": "none"},
     });
     status["conditions"][0]["observedGeneration"] = 1.into();
-    let explained = explain(&platform_with(&status), &[], &[], Style::PLAIN);
+    let explained = explain(
+        &platform_with(&status),
+        &Namespace::default(),
+        &[],
+        Style::PLAIN,
+    );
     assert!(
         explained.contains("has not processed this spec yet"),
         "{explained}"
@@ -140,56 +165,10 @@ fn a_job_in_the_cause_leads_to_its_line() {
         "conditions": conditions("MigrationFailed", ""),
         "cause": {"component": "web", "object": "Job/shop-web-migrate", "detail": "it failed"},
     }));
-    let explained = explain(&report, &[], &[source], Style::PLAIN);
+    let explained = explain(&report, &Namespace::default(), &[source], Style::PLAIN);
     assert!(
         explained.contains("place  app.yaml:16 (spec.services[1].release.migrate)"),
         "{explained}"
-    );
-}
-
-#[test]
-fn a_revision_that_waits_for_promotion_is_explained_with_the_commands() {
-    let report = platform(
-        "AwaitingPromotion",
-        "web/Deployment/shop-web-0b: it is ready and waits to be promoted",
-    );
-    let web = service(&json!({
-        "activeRevision": "0a",
-        "readyReplicas": 2,
-        "release": {"phase": "Gated", "from": "0a", "to": "0b", "fromReplicas": 2,
-            "begun": "2026-01-01T00:00:00.000000Z", "since": "2026-01-01T00:00:00Z"},
-    }));
-    assert_eq!(
-        explain(&report, &[web], &[], Style::PLAIN),
-        "\
-AppPlatform/shop is not ready: AwaitingPromotion
-  cause  web/Deployment/shop-web-0b: it is ready and waits to be promoted
-  fix    `orlop release promote shop-web -n test`, or `orlop release abort shop-web -n test`
-  users  nothing: revision 0a answers, 0b is not served before it is promoted
-  undo   apply the manifest as it was before: revision 0a still runs and is served"
-    );
-}
-
-#[test]
-fn a_revision_that_is_held_back_is_explained_with_the_one_that_answers() {
-    let message = format!(
-        "web/AppService/shop-web: revision 0b is held back, because its release was aborted; revision 0a is served; {}",
-        Reason::ReleaseHeld.fix()
-    );
-    let web = service(&json!({
-        "activeRevision": "0a",
-        "readyReplicas": 2,
-        "hold": {"revision": "0b", "instead": "0a", "reason": "Aborted",
-            "message": "its release was aborted", "since": "2026-01-01T00:00:00Z"},
-    }));
-    assert_eq!(
-        explain(&platform("ReleaseHeld", &message), &[web], &[], Style::PLAIN),
-        "\
-AppPlatform/shop is not ready: ReleaseHeld
-  cause  web/AppService/shop-web: revision 0b is held back, because its release was aborted; revision 0a is served
-  fix    declare another revision, or release this one: `orlop release promote shop-web -n test`
-  users  nothing: revision 0a answers, 0b is held back
-  undo   apply the manifest as it was before: revision 0a is still served"
     );
 }
 
@@ -206,7 +185,7 @@ fn a_ready_object_is_shown_with_its_warnings() {
         condition("ScalingActive", "False", "their number does not follow the load"),
     ]}));
     assert_eq!(
-        all_ready(&[&web]),
+        all_ready(&[web.report()]),
         "\
 AppService/shop-web is ready: 2 of 2 replicas are ready
   but their number does not follow the load
@@ -216,7 +195,10 @@ AppService/shop-web is ready: 2 of 2 replicas are ready
         condition("Ready", "True", "all are ready, but 5 jobs wait"),
         condition("ScalingActive", "False", "5 jobs wait"),
     ]}));
-    assert_eq!(all_ready(&[&named]).matches("5 jobs wait").count(), 1);
+    assert_eq!(
+        all_ready(&[named.report()]).matches("5 jobs wait").count(),
+        1
+    );
 }
 
 #[test]
@@ -225,23 +207,19 @@ fn a_missing_secret_leads_to_the_line_that_names_it() {
         "ConfigMissing",
         "web/Deployment/shop-web-1: secret \"tokens\" not found; create it",
     );
-    let explained = explain(&report, &[service(&json!({}))], &[source()], Style::PLAIN);
-    for line in [
-        "place  app.yaml:14 (spec.services[1].env[0].secretKeyRef.name)",
-        "users  requests are not answered",
-        "undo   there is no earlier revision",
-    ] {
-        assert!(explained.contains(line), "{line}\n{explained}");
-    }
+    let explained = explain(&report, &releasing(), &[source()], Style::PLAIN);
+    let line = "place  app.yaml:14 (spec.services[1].env[0].secretKeyRef.name)";
+    assert!(explained.contains(line), "{explained}");
 }
 
 #[test]
 fn a_reason_of_a_newer_operator_is_shown_with_its_message() {
     let report = platform("SomethingNew", "web/Pod/x: it is new; do this");
-    let explained = explain(&report, &[], &[], Style::PLAIN);
+    let explained = explain(&report, &Namespace::default(), &[], Style::PLAIN);
     assert!(explained.contains("SomethingNew"), "{explained}");
     assert!(
         explained.contains("cause  web/Pod/x: it is new; do this"),
         "{explained}"
     );
+    assert!(explained.contains("users  not known"), "{explained}");
 }

@@ -61,7 +61,8 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     pub(crate) fn new(objects: impl IntoIterator<Item = Value>) -> Self {
-        let objects = objects.into_iter().map(|mut object| {
+        let objects = objects.into_iter().flat_map(with_replicas);
+        let objects = objects.map(|mut object| {
             object["metadata"]["resourceVersion"] = "1".into();
             let kind = object["kind"].as_str().unwrap().to_lowercase();
             let name = object["metadata"]["name"].as_str().unwrap().to_owned();
@@ -109,9 +110,10 @@ impl Cluster {
         let selector = query.get("labelSelector").cloned().unwrap_or_default();
         let is_selected = |object: &Value| {
             let mut terms = selector.split(',').filter(|term| !term.is_empty());
-            terms.all(|term| {
-                let (label, value) = term.split_once('=').unwrap();
-                object["metadata"]["labels"][label] == value
+            let labels = &object["metadata"]["labels"];
+            terms.all(|term| match term.split_once('=') {
+                Some((label, value)) => labels[label] == value,
+                None => labels.get(term).is_some(),
             })
         };
         let objects = self.objects.iter().filter(|((of, _), _)| of == plural);
@@ -206,6 +208,29 @@ impl Cluster {
         }
         (StatusCode::OK, object.clone())
     }
+}
+
+/// The object, and the Service and the pods of an AppService whose status has ready replicas.
+fn with_replicas(object: Value) -> Vec<Value> {
+    let (name, status) = (&object["metadata"]["name"], &object["status"]);
+    let ready = status["readyReplicas"].as_u64();
+    let Some(ready) = ready.filter(|_| object["kind"] == "AppService") else {
+        return vec![object];
+    };
+    let labels = json!({
+        "orlop.dev/owner-kind": "AppService",
+        "orlop.dev/owner-name": name,
+        "orlop.dev/revision": status["activeRevision"],
+    });
+    let service = json!({
+        "kind": "Service", "metadata": {"name": name, "labels": labels}, "spec": {"selector": labels},
+    });
+    let pods = (0..ready).map(|index| {
+        let name = format!("{}-{index}", name.as_str().unwrap());
+        let status = json!({"conditions": [{"type": "Ready", "status": "True"}]});
+        json!({"kind": "Pod", "metadata": {"name": name, "labels": labels}, "status": status})
+    });
+    pods.chain([service, object.clone()]).collect()
 }
 
 fn merge(target: &mut Value, patch: &Value) {
