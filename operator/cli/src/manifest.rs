@@ -1,6 +1,12 @@
 //! Reads and validates manifests.
 
+mod other;
+mod references;
+#[cfg(test)]
+mod tools;
+
 use std::{
+    collections::BTreeMap,
     io::Read as _,
     path::{Path, PathBuf},
 };
@@ -9,14 +15,17 @@ use anyhow::{Context as _, anyhow, ensure};
 use orlop_schema::{Violation, ViolationKind};
 use serde_json::Value;
 
+pub(crate) use self::other::{Other, When, is_other};
 use crate::{
     Failure, encoding,
     object::AnyObject,
+    terminal::printable,
     yaml::{self, Node},
 };
 
-/// Largest file that is read. Applications have some kilobytes.
-const SIZE_MAX: u64 = 4 << 20;
+/// Largest file that is read. Applications have some kilobytes, and charts with definitions some
+/// megabytes.
+const SIZE_MAX: u64 = 16 << 20;
 
 /// Fields of `metadata` that the API server sets. `kubectl get -o yaml` prints them too.
 const SERVER_METADATA: [&str; 8] = [
@@ -47,6 +56,8 @@ pub(crate) struct Manifest {
 pub(crate) struct Manifests {
     pub(crate) sources: Vec<Source>,
     pub(crate) objects: Vec<Manifest>,
+    /// Objects of other kinds, and hooks that are never applied.
+    pub(crate) others: Vec<Other>,
 }
 
 /// A file with the lines of its fields, not validated.
@@ -89,38 +100,94 @@ pub(crate) fn read(files: &[PathBuf]) -> Result<Manifests, Failure> {
         .iter()
         .map(|file| Source::read(file))
         .collect::<Result<Vec<_>, _>>()?;
-    let objects = validate(&sources)?;
-    Ok(Manifests { sources, objects })
+    validate(sources)
 }
 
-fn validate(sources: &[Source]) -> Result<Vec<Manifest>, Failure> {
-    let (mut objects, mut mistakes) = (Vec::new(), Vec::new());
-    for source in sources {
+fn validate(sources: Vec<Source>) -> Result<Manifests, Failure> {
+    let (mut objects, mut others, mut mistakes) = (Vec::new(), Vec::new(), Vec::new());
+    for source in &sources {
         if source.documents.is_empty() {
             mistakes.push(format!("{}: there is no document in it", source.name));
         }
         for document in &source.documents {
             let value = document.to_value();
-            let (if_new, always): (Vec<_>, Vec<_>) = orlop_schema::validate(&value)
+            let is_own = !is_other(&value);
+            let violations = is_own.then(|| orlop_schema::validate(&value));
+            let (if_new, always): (Vec<_>, Vec<_>) = violations
+                .unwrap_or_default()
                 .into_iter()
                 .partition(|violation| violation.kind == ViolationKind::NewObject);
             let describe = |violation: &Violation| source.describe(document, violation);
-            if always.is_empty() {
+            if !always.is_empty() {
+                mistakes.extend(always.iter().chain(&if_new).map(describe));
+            } else if is_own && !matches!(When::of(&value), When::Never(_)) {
                 let if_new = if_new.iter().map(describe).collect();
                 objects.push(Manifest::new(&value, if_new)?);
             } else {
-                mistakes.extend(always.iter().chain(&if_new).map(describe));
+                match Other::new(value) {
+                    Ok(other) => others.push(other),
+                    Err(found) => mistakes.extend(found.into_iter().map(|(field, mistake)| {
+                        let line = document.line(&field);
+                        printable(&format!("{}:{line}: {field}: {mistake}", source.name))
+                    })),
+                }
             }
         }
     }
-    if mistakes.is_empty() {
-        Ok(objects)
-    } else {
-        Err(Failure::Invalid(mistakes))
+    if !mistakes.is_empty() {
+        return Err(Failure::Invalid(mistakes));
     }
+    references::warn_of_unchanged(&objects, &mut others);
+    Ok(Manifests {
+        sources,
+        objects,
+        others,
+    })
 }
 
 impl Manifests {
+    /// The namespace for an object whose manifest has `own`. `named`, from the command line, moves
+    /// Orlop's objects and everything in their namespaces. An object in a further namespace stays.
+    pub(crate) fn namespace_of<'a>(
+        &self,
+        own: Option<&'a str>,
+        named: Option<&'a str>,
+    ) -> Option<&'a str> {
+        let is_moved = own.is_none() || self.objects.iter().any(|it| it.namespace() == own);
+        named.filter(|_| is_moved).or(own)
+    }
+
+    /// Refuses a namespace on the command line that would make one object of two.
+    pub(crate) fn check_namespace(&self, named: Option<&str>) -> Result<(), Failure> {
+        let objects = self.objects.iter();
+        let objects = objects.map(|it| (it.object.kind(), it.name(), it.namespace()));
+        let others = self.others.iter();
+        let others = others.map(|it| (it.kind(), it.name(), it.namespace()));
+        let mut sources = BTreeMap::new();
+        for (kind, name, own) in objects.chain(others) {
+            let Some(own) = own else {
+                continue;
+            };
+            let place = (kind, name, self.namespace_of(Some(own), named));
+            if let Some(first) = sources.insert(place, own).filter(|first| *first != own) {
+                return Err(Failure::Unfit(printable(&format!(
+                    "the manifests have {kind}/{name} in {first} and in {own}, and `--namespace` \
+                     would make them one object; omit it"
+                ))));
+            }
+        }
+        Ok(())
+    }
+
+    /// Prints the warnings about objects of other kinds to standard error.
+    pub(crate) fn print_warnings(&self) {
+        for other in &self.others {
+            for warning in &other.warnings {
+                eprintln!("{}", printable(&format!("{}: {warning}", other.title())));
+            }
+        }
+    }
+
     /// Returns the objects if the API server would accept all of them as new objects.
     pub(crate) fn new_objects(&self) -> Result<&[Manifest], Failure> {
         let mistakes = self.objects.iter().flat_map(|it| &it.mistakes_if_new);
@@ -153,7 +220,8 @@ impl Manifest {
     }
 
     pub(crate) fn namespace(&self) -> Option<&str> {
-        self.value["metadata"]["namespace"].as_str()
+        let namespace = self.value["metadata"]["namespace"].as_str();
+        namespace.filter(|name| !name.is_empty())
     }
 }
 
@@ -200,7 +268,7 @@ mod tests {
     use super::*;
 
     fn validated(text: &str) -> Result<Vec<Manifest>, Failure> {
-        validate(&[Source::parse("app.yaml".to_owned(), text)?])
+        Ok(validate(vec![Source::parse("app.yaml".to_owned(), text)?])?.objects)
     }
 
     fn mistakes(text: &str) -> Vec<String> {

@@ -11,6 +11,7 @@ mod document;
 mod fields;
 mod forecast;
 mod namespace;
+mod others;
 mod read;
 #[cfg(test)]
 mod tests;
@@ -31,15 +32,15 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use self::{
-    document::{Component, Document, Input, SCHEMA_VERSION},
+    document::{Component, Document, Input, OtherObject, SCHEMA_VERSION},
     forecast::Forecasts,
 };
 use crate::{
     Failure,
-    apply::{self, Applied, FIELD_MANAGER},
+    apply::{self, Delivery, FIELD_MANAGER},
     args::{Connection, Format, Plan, PlanFormat},
     cluster::Cluster,
-    manifest::{self, Manifests},
+    manifest::{self, Manifests, When},
     output,
 };
 
@@ -53,11 +54,9 @@ const SIZE_MAX: u64 = 16 << 20;
 pub(crate) async fn run(args: &Plan, connection: &Connection) -> Result<ExitCode, Failure> {
     let manifests = read_manifests(&args.files.files)?;
     let cluster = Cluster::connect(connection).await?;
-    let mut applied = apply::objects(&cluster, connection, &manifests).await?;
+    let mut delivery = Delivery::new(&cluster, connection, &manifests).await?;
     if let Some(manager) = &args.field_manager {
-        for object in &mut applied {
-            object.manager = manager;
-        }
+        delivery.set_manager(manager);
     }
     let input = Input {
         files: args.files.files.clone(),
@@ -67,7 +66,7 @@ pub(crate) async fn run(args: &Plan, connection: &Connection) -> Result<ExitCode
         force_conflicts: args.force_conflicts || args.field_manager.is_some(),
         field_manager: args.field_manager.clone(),
     };
-    let document = make(&cluster, &applied, input).await?;
+    let document = make(&cluster, &delivery, input).await?;
     match args.output {
         PlanFormat::Text => output::print(&text::plain(&document)),
         PlanFormat::Json => output::print_value(&document, Format::Json),
@@ -96,22 +95,32 @@ fn read_manifests(files: &[PathBuf]) -> Result<Manifests, Failure> {
 
 fn fingerprint_of(manifests: &Manifests) -> String {
     let values = manifests.objects.iter().map(|it| it.value.clone());
-    fingerprint(&values.collect())
+    let others = manifests.others.iter();
+    let others = others.filter(|it| !matches!(it.when, When::Never(_)));
+    let others = others.map(|it| it.value.clone());
+    fingerprint(&values.chain(others).collect())
 }
 
 async fn make(
     cluster: &Cluster,
-    applied: &[Applied<'_>],
+    delivery: &Delivery<'_>,
     input: Input,
 ) -> anyhow::Result<Document> {
     let mut by_namespace: BTreeMap<&str, Vec<Object>> = BTreeMap::new();
-    for object in applied {
-        let stored = object.dry_run(cluster, input.force_conflicts).await?;
+    let dry_runs = delivery.dry_run(cluster, input.force_conflicts).await?;
+    let mut objects = Vec::new();
+    for (other, dry_run) in delivery.others.iter().zip(dry_runs.others) {
+        objects.push(others::change(other, &dry_run));
+        if let Some((name, stored)) = other.namespace().zip(others::observed(other, dry_run)?) {
+            by_namespace.entry(name).or_default().push(stored);
+        }
+    }
+    for (object, stored) in delivery.applied.iter().zip(dry_runs.applied) {
         let kind = Kind::parse(object.manifest.object.kind()).context("failed to find the kind")?;
         let stored = Object::from_value(kind, stored);
         let stored = stored.with_context(|| format!("failed to read a {kind} of the cluster"))?;
-        let objects = by_namespace.entry(&object.namespace).or_default();
-        objects.push(stored);
+        let declared = by_namespace.entry(&object.namespace).or_default();
+        declared.push(stored);
     }
     let operators = read::operators(cluster).await?;
     let (mut components, mut versions) = (Vec::new(), Vec::new());
@@ -135,14 +144,27 @@ async fn make(
         let manager = input.field_manager.as_deref();
         add_foreign_fields(&mut changed, &declared, manager.unwrap_or(FIELD_MANAGER));
         components.extend(changed);
-        versions.extend(declared.iter().map(|object| {
+        let own = declared.iter().filter(|object| object.kind().is_own());
+        versions.extend(own.map(|object| {
             let live = namespace.objects.get(&object.name());
             json!(live.map(|it| (&it.metadata().uid, it.metadata().generation)))
         }));
     }
-    let effects: Vec<_> = components.iter().map(Component::effect).collect();
+    let effects = components.iter().map(Component::effect);
+    let effects: Vec<_> = effects
+        .chain(objects.iter().map(OtherObject::effect))
+        .collect();
     let fingerprint = fingerprint(&json!([versions, effects]));
-    Ok(Document::new(components, has_settings, input, fingerprint))
+    // The plan stays valid when such a namespace is created.
+    let missing = dry_runs.missing_namespaces.iter();
+    objects.extend(missing.map(|name| others::missing_namespace(name)));
+    Ok(Document::new(
+        components,
+        objects,
+        has_settings,
+        input,
+        fingerprint,
+    ))
 }
 
 /// `declared` are the results of the dry runs.
@@ -218,9 +240,9 @@ impl SavedPlan {
     pub(crate) async fn check(
         &self,
         cluster: &Cluster,
-        applied: &[Applied<'_>],
+        delivery: &Delivery<'_>,
     ) -> Result<(), Failure> {
-        let present = make(cluster, applied, self.input.clone()).await?;
+        let present = make(cluster, delivery, self.input.clone()).await?;
         if present.fingerprint == self.fingerprint {
             Ok(())
         } else {

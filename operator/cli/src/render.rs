@@ -2,7 +2,7 @@
 
 mod notes;
 
-use anyhow::anyhow;
+use anyhow::{Context as _, anyhow};
 use jiff::Timestamp;
 use k8s_openapi::api::batch::v1::JobCondition;
 use orlop_crds::{AppPlatform, AppService, BrokerTier, CacheTier, DatabaseTier, WorkerPool};
@@ -12,8 +12,7 @@ use serde_json::Value;
 use crate::{
     Failure,
     args::{Connection, Render},
-    manifest::{self, Manifest},
-    object::AnyObject,
+    manifest::{self, Other, When},
     output,
 };
 
@@ -29,67 +28,73 @@ pub(crate) fn run(args: &Render, connection: &Connection) -> Result<(), Failure>
         cluster_domain: args.cluster_domain.clone(),
         images: Images::of(&args.registry, env!("CARGO_PKG_VERSION")),
     };
+    let named = connection.namespace.as_deref();
+    manifests.check_namespace(named)?;
+    let namespace_of = |own| manifests.namespace_of(own, named).unwrap_or("default");
     let mut objects = Vec::new();
     for manifest in manifests.new_objects()? {
-        let namespace = connection.namespace.as_deref().or(manifest.namespace());
-        objects.extend(render(manifest, namespace.unwrap_or("default"), &settings)?);
+        let name = namespace_of(manifest.namespace());
+        let others = manifests.others.iter();
+        let values = others.filter(|it| namespace_of(it.namespace()) == name);
+        let values = values.filter_map(|it| values_of(it).transpose());
+        let namespace = Namespace {
+            name,
+            values: values.collect::<anyhow::Result<_>>()?,
+        };
+        objects.extend(render(
+            &manifest.object.clone().into(),
+            &namespace,
+            &settings,
+        )?);
     }
     output::print_objects(&objects, args.output)?;
-    notes::print(&objects);
+    notes::print(&objects, &manifests.others);
+    manifests.print_warnings();
     Ok(())
 }
 
-fn render(manifest: &Manifest, namespace: &str, settings: &Settings) -> anyhow::Result<Vec<Value>> {
-    match &manifest.object {
-        AnyObject::AppPlatform(platform) => {
-            let mut objects = Vec::new();
-            for object in first_writes(platform.as_ref(), namespace, settings)? {
-                objects.push(object.to_value()?);
-                objects.extend(component_objects(&object, namespace, settings)?);
-            }
-            Ok(objects)
-        }
-        AnyObject::AppService(it) => objects(it.as_ref(), namespace, settings),
-        AnyObject::WorkerPool(it) => objects(it.as_ref(), namespace, settings),
-        AnyObject::DatabaseTier(it) => objects(it.as_ref(), namespace, settings),
-        AnyObject::CacheTier(it) => objects(it.as_ref(), namespace, settings),
-        AnyObject::BrokerTier(it) => objects(it.as_ref(), namespace, settings),
-    }
+/// The namespace in which an object is rendered.
+pub(crate) struct Namespace<'a> {
+    pub(crate) name: &'a str,
+    /// Its ConfigMaps and Secrets in the manifests.
+    pub(crate) values: Vec<Object>,
 }
 
-/// Returns the objects of a component of an application.
-fn component_objects(
-    component: &Object,
-    namespace: &str,
+/// `None` unless the object is a ConfigMap or a Secret that an apply creates.
+fn values_of(other: &Other) -> anyhow::Result<Option<Object>> {
+    let is_read = other.has_values() && !matches!(other.when, When::Never(_));
+    let kind = Kind::parse(other.kind()).filter(|_| is_read);
+    let object = kind.map(|kind| Object::from_value(kind, other.value.clone()));
+    let failed = || format!("failed to read {}", other.title());
+    object.transpose().with_context(failed)
+}
+
+/// Returns the objects that the operator creates for an object, and for the components among them.
+fn render(
+    declared: &Object,
+    namespace: &Namespace<'_>,
     settings: &Settings,
 ) -> anyhow::Result<Vec<Value>> {
-    match component {
-        Object::AppService(it) => objects(it.as_ref(), namespace, settings),
-        Object::WorkerPool(it) => objects(it.as_ref(), namespace, settings),
-        Object::DatabaseTier(it) => objects(it.as_ref(), namespace, settings),
-        Object::CacheTier(it) => objects(it.as_ref(), namespace, settings),
-        Object::BrokerTier(it) => objects(it.as_ref(), namespace, settings),
+    let created = match declared {
+        Object::AppPlatform(it) => first_writes(it.as_ref(), namespace, settings),
+        Object::AppService(it) => first_writes(it.as_ref(), namespace, settings),
+        Object::WorkerPool(it) => first_writes(it.as_ref(), namespace, settings),
+        Object::DatabaseTier(it) => first_writes(it.as_ref(), namespace, settings),
+        Object::CacheTier(it) => first_writes(it.as_ref(), namespace, settings),
+        Object::BrokerTier(it) => first_writes(it.as_ref(), namespace, settings),
         _ => Ok(Vec::new()),
+    };
+    let mut objects = Vec::new();
+    for object in created? {
+        let mut value = object.to_value()?;
+        if let (Object::Secret(_), Some(fields)) = (&object, value.as_object_mut()) {
+            // Generated passwords are not those of the cluster, and copies have the user's values.
+            fields.remove("data");
+        }
+        objects.push(value);
+        objects.extend(render(&object, namespace, settings)?);
     }
-}
-
-fn objects<K: Planned>(
-    declared: &K,
-    namespace: &str,
-    settings: &Settings,
-) -> anyhow::Result<Vec<Value>> {
-    let created = first_writes(declared, namespace, settings)?;
-    created
-        .iter()
-        .map(|object| {
-            let mut value = object.to_value()?;
-            if let (Object::Secret(_), Some(fields)) = (object, value.as_object_mut()) {
-                // The operator generates passwords in the cluster. The ones of this plan are not real.
-                fields.remove("data");
-            }
-            Ok(value)
-        })
-        .collect()
+    Ok(objects)
 }
 
 /// A declared object that can be planned again with the status that its last plan recorded.
@@ -131,19 +136,27 @@ fn in_cluster<K: Planned>(declared: &K, namespace: &str) -> K {
 }
 
 /// Returns the objects of the first pass that writes, in a namespace that contains all referenced
-/// objects and nothing else. Jobs count as succeeded, so that the objects after them are included.
+/// objects of Orlop and nothing else but its `values`. Jobs count as succeeded, so that the objects
+/// after them are included.
 pub(crate) fn first_writes<K: Planned>(
     declared: &K,
-    namespace: &str,
+    namespace: &Namespace<'_>,
     settings: &Settings,
 ) -> anyhow::Result<Vec<Object>> {
-    let mut object = in_cluster(declared, namespace);
+    let mut object = in_cluster(declared, namespace.name);
     let references = Reconciler::new(&object, settings).references();
     let mut observed = Observed {
         existing: references.iter().cloned().collect(),
         ready: references.into_iter().collect(),
         ..Observed::default()
     };
+    for values in namespace.values.iter().cloned() {
+        match values {
+            Object::ConfigMap(it) => observed.config_maps.push(*it),
+            Object::Secret(it) => observed.secrets.push(*it),
+            _ => (),
+        }
+    }
     let mut created: Vec<Object> = Vec::new();
     for _ in 0..PASSES_MAX {
         let plan = Reconciler::new(&object, settings).plan(&observed, Timestamp::UNIX_EPOCH);

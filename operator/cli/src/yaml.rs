@@ -60,15 +60,14 @@ impl Node {
     /// is no List.
     pub(crate) fn into_objects(self) -> Vec<Self> {
         let is_list = self.text("kind").is_some_and(|kind| kind.ends_with("List"));
-        match self.content {
-            Content::Map(mut entries) if is_list && entries.contains_key("items") => {
-                let items = entries.remove("items").map(|items| items.value.content);
-                match items {
-                    Some(Content::List(items)) => items,
-                    _ => Vec::new(),
-                }
+        let items = self.at("items").filter(|_| is_list);
+        match items.map(|items| &items.content) {
+            Some(Content::List(items)) => {
+                let items = items.iter().cloned();
+                items.flat_map(Self::into_objects).collect()
             }
-            content => vec![Self { content, ..self }],
+            Some(Content::Scalar { value, .. }) if value.is_null() => Vec::new(),
+            _ => vec![self],
         }
     }
 

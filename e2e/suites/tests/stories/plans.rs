@@ -2,6 +2,7 @@
 
 mod edits;
 mod effects;
+mod tools;
 
 use std::{collections::BTreeSet, path::PathBuf};
 
@@ -169,7 +170,11 @@ impl<'a> User<'a> {
 
     /// Saves the manifest and its plan.
     async fn plan(&self, manifest: &Value, code: i32) -> Result<Value> {
-        self.write(manifest).await?;
+        self.plan_text(&manifest.to_string(), code).await
+    }
+
+    async fn plan_text(&self, manifests: &str, code: i32) -> Result<Value> {
+        fs::write(self.folder.join("app.json"), manifests).await?;
         let plan = ["plan", "-f", "app.json", "-o", "json"];
         let plan = self.orlop(&plan, code).await?;
         ensure!(!plan.contains(PRIVATE), "a value is printed: {plan}");

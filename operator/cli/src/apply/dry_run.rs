@@ -8,7 +8,7 @@
 use anyhow::Context as _;
 use kube::{
     Api,
-    api::{DynamicObject, PatchParams, PostParams},
+    api::{DynamicObject, Patch, PatchParams, PostParams},
 };
 use serde_json::Value;
 
@@ -27,7 +27,7 @@ struct Live {
 
 impl Applied<'_> {
     /// Returns the object that an apply would store. Fails if the apply would fail.
-    pub(crate) async fn dry_run(&self, cluster: &Cluster, force: bool) -> anyhow::Result<Value> {
+    pub(super) async fn dry_run(&self, cluster: &Cluster, force: bool) -> anyhow::Result<Value> {
         let api = cluster.api(self.kind(), &self.namespace);
         let parameters = PostParams {
             dry_run: true,
@@ -60,7 +60,8 @@ impl Applied<'_> {
         let mut conflicts = 0;
         loop {
             let live = self.live(api).await?;
-            let merged = self.merged(api, &live, force).await;
+            let apply = super::parameters(self.manager, force);
+            let merged = merged(api, &self.filled(&live), apply, &live.former).await;
             let merged = serde_json::to_value(merged.map_err(|error| self.refusal(error))?)?;
             let mut object = merged.clone();
             omitted::remove(&mut object, &self.body(), &live.own, &live.others);
@@ -80,24 +81,6 @@ impl Applied<'_> {
                     return Err(error).context(failed);
                 }
             }
-        }
-    }
-
-    /// Result of a dry run. It has the conflicts of a real apply: those with `kubectl apply` do not
-    /// count, because its fields are taken over first.
-    async fn merged(
-        &self,
-        api: &Api<DynamicObject>,
-        live: &Live,
-        force: bool,
-    ) -> kube::Result<DynamicObject> {
-        let body = self.filled(live);
-        let dry = |force| -> PatchParams { self.parameters(force).dry_run() };
-        match self.send(api, &body, &dry(force)).await {
-            Err(error) if is_conflict_only_with(&error, &live.former) => {
-                self.send(api, &body, &dry(true)).await
-            }
-            result => result,
         }
     }
 
@@ -126,6 +109,30 @@ impl Applied<'_> {
             former: former.map(str::to_owned).collect(),
         })
     }
+}
+
+/// Result of a dry run. It has the conflicts of a real apply: those with the `former` managers do not
+/// count, because their fields are taken over first.
+pub(super) async fn merged(
+    api: &Api<DynamicObject>,
+    body: &Value,
+    parameters: PatchParams,
+    former: &[String],
+) -> kube::Result<DynamicObject> {
+    let name = body["metadata"]["name"].as_str().unwrap_or_default();
+    let (parameters, patch) = (parameters.dry_run(), Patch::Apply(body));
+    match api.patch(name, &parameters, &patch).await {
+        Err(error) if is_conflict_only_with(&error, former) => {
+            api.patch(name, &parameters.force(), &patch).await
+        }
+        result => result,
+    }
+}
+
+/// Whether the API server refuses an object because its namespace does not exist.
+pub(super) fn lacks_namespace(error: &kube::Error) -> bool {
+    matches!(error, kube::Error::Api(status)
+        if status.code == 404 && status.details.as_ref().is_some_and(|it| it.kind == "namespaces"))
 }
 
 fn update_parameters() -> PostParams {

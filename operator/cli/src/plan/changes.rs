@@ -8,7 +8,7 @@ use orlop_crds::{
     release::{CheckTime, PromoteMode, ReleasePhase},
 };
 use orlop_plan::{Kind, Object, ObjectName, labels, owners, revision_fields};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::{
     document::{Change, Check, Component, Data, Gate, ObjectWrites, Operation, Release, Replicas},
@@ -142,6 +142,18 @@ impl<'a> State<'a> {
     fn last_revision(&self) -> Option<&'a str> {
         let release = forecast::record(self.object()?)?.release.as_ref();
         release.map(|it| &*it.to).or(self.active_revision())
+    }
+
+    /// For each ConfigMap and Secret that a revision reads, the name of its copy. The name changes
+    /// with the values.
+    fn copies(&self, revision: Option<&str>) -> Map<String, Value> {
+        let copies = self.0.values().find_map(|object| match object {
+            Object::ControllerRevision(it) if label(object, labels::REVISION) == revision => {
+                it.data.as_ref()?.0["configuration"]["copies"].as_object()
+            }
+            _ => None,
+        });
+        copies.cloned().unwrap_or_default()
     }
 
     /// Replicas of the active revision, or of all workloads of a kind without revisions.
@@ -330,7 +342,16 @@ impl Comparison<'_> {
         let old = retry(&self.before, self.observed);
         let new = retry(&self.after, &self.forecasts.with.namespace);
         let retry = old.zip(new).filter(|(old, new)| old.1 != new.1);
-        paths.chain(retry.map(|(_, (path, _))| path)).collect()
+        let mut causes: Vec<_> = paths.chain(retry.map(|(_, (path, _))| path)).collect();
+        let old = self.before.copies(self.before.active_revision());
+        let new = self.after.copies(self.after.last_revision());
+        // A new reference is among the paths. Without one, the object was missing before.
+        let is_spec_equal = causes.is_empty();
+        let changed = new
+            .iter()
+            .filter(|(source, copy)| old.get(*source).map_or(is_spec_equal, |old| old != *copy));
+        causes.extend(changed.map(|(source, _)| format!("values of {source}")));
+        causes
     }
 
     fn data(&self) -> Data {

@@ -19,7 +19,7 @@ pub(super) const SCHEMA_VERSION: u32 = 1;
 
 const UNKNOWN: [&str; 4] = [
     "Whether pods start, and whether migrations, checks and jobs succeed. The plan assumes that they do, that each gate is passed, and that quotas and admission allow every write.",
-    "Changes of ConfigMaps and Secrets that are not in the cluster yet, such as those of the same commit. Each can release the components that read it.",
+    "Changes of ConfigMaps and Secrets that are neither in the cluster nor in these manifests. Each can release the components that read it.",
     "The replicas that an autoscaler or the length of a queue will ask for.",
     "What happens inside data services: commands for brokers and caches, and changes of tables and rows by migrations and APIs.",
 ];
@@ -34,6 +34,8 @@ pub(super) struct Document {
     /// Whether the manifests omit fields that another tool has applied.
     pub(super) keeps_foreign_fields: bool,
     pub(super) components: Vec<Component>,
+    /// Objects of other kinds in the manifests.
+    pub(super) objects: Vec<OtherObject>,
     pub(super) unknown: Vec<&'static str>,
     input: Input,
     /// Covers the generations of the declared objects and the effect on each component.
@@ -70,6 +72,31 @@ pub(super) struct Component {
     pub(super) warnings: Vec<String>,
     /// Paths that the manifest omits and that stay, by the tool that has applied them.
     pub(super) foreign_fields: BTreeMap<String, Vec<String>>,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct OtherObject {
+    /// `None` for a kind without namespaces.
+    pub(super) namespace: Option<String>,
+    pub(super) kind: String,
+    pub(super) name: String,
+    pub(super) change: OtherChange,
+    /// Paths of the changed fields.
+    pub(super) fields: Vec<String>,
+    pub(super) warnings: Vec<String>,
+}
+
+/// The summary lists them in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) enum OtherChange {
+    Created,
+    Updated,
+    Unchanged,
+    /// A hook that an apply does not create.
+    Skipped,
+    /// A namespace that must be created before the apply.
+    Missing,
 }
 
 /// The strongest effect on a component. The summary lists them in this order.
@@ -144,6 +171,7 @@ impl Document {
     /// `has_settings`: whether the settings of the operator are known.
     pub(super) fn new(
         components: Vec<Component>,
+        objects: Vec<OtherObject>,
         has_settings: bool,
         input: Input,
         fingerprint: String,
@@ -151,10 +179,14 @@ impl Document {
         let settings = (!has_settings).then_some(UNKNOWN_SETTINGS);
         Self {
             schema_version: SCHEMA_VERSION,
-            has_changes: components.iter().any(|it| it.change != Change::Unchanged),
+            has_changes: components.iter().any(|it| it.change != Change::Unchanged)
+                || objects
+                    .iter()
+                    .any(|it| matches!(it.change, OtherChange::Created | OtherChange::Updated)),
             destroys_data: components.iter().any(|it| !it.data.destroyed.is_empty()),
             keeps_foreign_fields: components.iter().any(|it| !it.foreign_fields.is_empty()),
             components,
+            objects,
             unknown: UNKNOWN.into_iter().chain(settings).collect(),
             input,
             fingerprint,
@@ -189,6 +221,35 @@ impl Component {
             release,
             data.destroyed
         ])
+    }
+}
+
+impl OtherObject {
+    /// What must be equal when a saved plan is applied.
+    pub(super) fn effect(&self) -> Value {
+        let Self {
+            namespace,
+            kind,
+            name,
+            change,
+            fields,
+            warnings: _,
+        } = self;
+        // Helm gives test hooks random names.
+        let name = (*change != OtherChange::Skipped).then_some(name);
+        json!([namespace, kind, name, change, fields])
+    }
+}
+
+impl OtherChange {
+    pub(super) const fn as_str(self) -> &'static str {
+        match self {
+            Self::Created => "created",
+            Self::Updated => "updated",
+            Self::Unchanged => "unchanged",
+            Self::Skipped => "skipped",
+            Self::Missing => "missing",
+        }
     }
 }
 

@@ -45,6 +45,8 @@ pub(super) struct Forecast {
     pub(super) namespace: Namespace,
     /// The applied objects, before the first pass.
     pub(super) declared: BTreeMap<ObjectName, Object>,
+    /// Objects of Orlop that read an applied object by name, such as a ConfigMap.
+    readers: BTreeSet<ObjectName>,
     /// The written objects in their last version.
     pub(super) writes: BTreeMap<ObjectName, (Object, BTreeSet<Operation>)>,
     pub(super) progress: BTreeMap<ObjectName, Progress>,
@@ -115,9 +117,23 @@ impl Forecast {
             // The usage would not follow the pods of the forecast.
             status.used = None;
         }
+        let declared: BTreeMap<_, _> = declared.iter().map(|it| (it.name(), it.clone())).collect();
+        let has_others = declared.keys().any(|name| !name.kind.is_own());
+        let reads = |it: &&Object| {
+            has_others
+                && read_by(it, settings)
+                    .iter()
+                    .any(|it| declared.contains_key(it))
+        };
         Self {
+            readers: observed
+                .objects
+                .values()
+                .filter(reads)
+                .map(Object::name)
+                .collect(),
             namespace,
-            declared: declared.iter().map(|it| (it.name(), it.clone())).collect(),
+            declared,
             writes: BTreeMap::new(),
             progress: BTreeMap::new(),
             requested: BTreeSet::new(),
@@ -145,14 +161,16 @@ impl Forecast {
         bail!("failed to plan: the objects still change after {ROUNDS_MAX} rounds")
     }
 
-    /// Whether the object is applied, is a component of an applied one, or has the retries of an
-    /// applied broker in its revision.
+    /// Whether the object is applied, is a component of an applied one, reads an applied one, or
+    /// has the retries of an applied broker in its revision.
     fn is_affected(&self, object: &Object) -> bool {
         let is_applied = |object: &Object| {
             let mut names = owners::names(object.metadata()).chain([object.name()]);
             names.any(|name| self.declared.contains_key(&name))
         };
-        is_applied(object) || broker_of(object, &self.namespace).is_some_and(is_applied)
+        is_applied(object)
+            || self.readers.contains(&object.name())
+            || broker_of(object, &self.namespace).is_some_and(is_applied)
     }
 
     /// Makes passes over one object until it rests. Returns whether something has changed.
@@ -322,6 +340,15 @@ macro_rules! of_each_kind {
             match object {
                 $(Object::$kind(it) => forecast.pass(&object.name(), it.as_ref()),)*
                 _ => bail!("the operator does not reconcile this kind"),
+            }
+        }
+
+        /// Objects that the operator reads by name for an object of Orlop.
+        fn read_by(object: &Object, settings: &Settings) -> BTreeSet<ObjectName> {
+            let nothing = Observed::default();
+            match object {
+                $(Object::$kind(it) => Reconciler::new(it.as_ref(), settings).unwatched(&nothing),)*
+                _ => BTreeSet::new(),
             }
         }
 

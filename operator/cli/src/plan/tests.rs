@@ -67,7 +67,13 @@ fn running(manifest: &Value) -> Namespace {
 
 fn plan(namespace: &Namespace, manifest: &Value) -> Document {
     let components = changes::components(namespace, &forecasts(namespace, manifest)).unwrap();
-    Document::new(components, true, Input::default(), String::new())
+    Document::new(
+        components,
+        Vec::new(),
+        true,
+        Input::default(),
+        String::new(),
+    )
 }
 
 /// Plan for an edit of the spec of a running object.
@@ -321,6 +327,32 @@ fn no_format_has_a_value_of_a_variable_or_a_config_map() {
         assert!(printed.contains("spec.env[name=TOKEN]"), "{printed}");
         assert!(!printed.contains(SECRET), "{printed}");
     }
+}
+
+#[test]
+fn a_changed_value_in_the_manifests_releases_those_that_read_it() {
+    let secret = |read: &str, unread: &str| {
+        let data = json!({"read": read, "unread": unread});
+        json!({"kind": "Secret", "metadata": {"name": "keys"}, "data": data})
+    };
+    let mut manifest = service();
+    let variable = json!({"name": "KEY", "secretKeyRef": {"name": "keys", "key": "read"}});
+    manifest["spec"]["env"] = json!([variable]);
+    let mut namespace = Namespace::new("coast");
+    add(&mut namespace, secret("YQ==", "YQ=="));
+    let namespace = applied(&namespace, &manifest);
+    // The service itself is not in the manifests.
+    let planned = |secret: Value| {
+        let (settings, now) = (read::default_settings(), Timestamp::UNIX_EPOCH);
+        let forecasts = Forecasts::new(&namespace, &[object(secret)], &settings, now).unwrap();
+        changes::components(&namespace, &forecasts)
+            .unwrap()
+            .remove(0)
+    };
+    assert_eq!(planned(secret("YQ==", "Yg==")).change, Change::Unchanged);
+    let released = planned(secret("Yg==", "YQ=="));
+    assert_eq!(released.change, Change::Released);
+    assert_eq!(released.release.unwrap().causes, ["values of Secret/keys"]);
 }
 
 #[test]

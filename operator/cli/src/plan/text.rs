@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use orlop_crds::release::CheckTime;
 
-use super::document::{Change, Component, Document, Gate, Operation, Release, Replicas};
+use super::document::{
+    Change, Component, Document, Gate, Operation, OtherChange, Release, Replicas,
+};
 use crate::terminal::printable;
 
 /// Most changed fields that are listed for one component. JSON has all.
@@ -44,22 +46,40 @@ fn changes(document: &Document) -> String {
     if !document.has_changes {
         return "No changes.".to_owned();
     }
-    let mut counts: BTreeMap<Change, usize> = BTreeMap::new();
-    for component in &document.components {
-        *counts.entry(component.change).or_default() += 1;
-    }
-    let counts = counts.into_iter();
-    let counts = counts.map(|(change, count)| format!("{count} {}", change.as_str()));
+    let components = document.components.iter().map(|it| it.change);
+    let components = counts(components, Change::as_str).unwrap_or("no component".to_owned());
+    let others = document.objects.iter().map(|it| it.change);
+    let others = counts(others, OtherChange::as_str).map(|it| format!(" Other objects: {it}."));
     let data = if document.destroys_data {
         "DATA IS DESTROYED."
     } else {
         "No volume is destroyed."
     };
-    format!("Plan: {}. {data}", counts.collect::<Vec<_>>().join(", "))
+    format!("Plan: {components}.{} {data}", others.unwrap_or_default())
+}
+
+/// `1 released, 2 unchanged`. `None` without changes.
+fn counts<C: Ord>(changes: impl Iterator<Item = C>, name: fn(C) -> &'static str) -> Option<String> {
+    let mut counts: BTreeMap<C, usize> = BTreeMap::new();
+    for change in changes {
+        *counts.entry(change).or_default() += 1;
+    }
+    let counts = counts.into_iter();
+    let counts = counts.map(|(change, count)| format!("{count} {}", name(change)));
+    counts.reduce(|all, count| format!("{all}, {count}"))
 }
 
 fn details(document: &Document) -> Vec<String> {
     let mut lines = Vec::new();
+    let line = |(label, text): Fact| format!("  {label:<10} {text}");
+    for object in &document.objects {
+        let place = object.namespace.as_ref().map(|name| format!(" in {name}"));
+        let (place, change) = (place.unwrap_or_default(), object.change.as_str());
+        lines.push(format!("{}/{}{place}: {change}", object.kind, object.name));
+        let warnings = object.warnings.iter().map(|it| ("warning", it.clone()));
+        let fields = paths("field", object.fields.iter()).into_iter();
+        lines.extend(fields.chain(warnings).map(line));
+    }
     for component in &document.components {
         let Component {
             namespace,
@@ -69,8 +89,7 @@ fn details(document: &Document) -> Vec<String> {
             ..
         } = component;
         lines.push(format!("{kind}/{name} in {namespace}: {}", change.as_str()));
-        let facts = facts(component).into_iter();
-        lines.extend(facts.map(|(label, text)| format!("  {label:<10} {text}")));
+        lines.extend(facts(component).into_iter().map(line));
     }
     lines.iter().map(|line| printable(line)).collect()
 }

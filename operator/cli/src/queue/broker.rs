@@ -167,7 +167,11 @@ mod tests {
             cluster_domain: "cluster.local".to_owned(),
             images: Images::of("orlop.dev", "1"),
         };
-        let objects = render::first_writes(&tier, "test", &settings).unwrap();
+        let namespace = render::Namespace {
+            name: "test",
+            values: Vec::new(),
+        };
+        let objects = render::first_writes(&tier, &namespace, &settings).unwrap();
         let mut objects = objects.iter().map(|object| object.to_value().unwrap());
         let secret = objects.find(|object| object["metadata"]["name"] == auth_secret("bus"));
         assert!(secret.unwrap()["data"][ADMIN_PASSWORD].is_string());

@@ -4,7 +4,13 @@
 use orlop_plan::labels;
 use serde_json::Value;
 
-pub(super) fn print(objects: &[Value]) {
+use crate::{manifest::Other, terminal::printable};
+
+pub(super) fn print(objects: &[Value], others: &[Other]) {
+    for other in others {
+        let title = printable(&other.title());
+        eprintln!("{title}: not printed, because the operator does not create it");
+    }
     for note in releases_with_a_pause(objects) {
         eprintln!("{note}");
     }

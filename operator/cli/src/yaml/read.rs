@@ -8,6 +8,7 @@ use granit_parser::{
 use serde_json::Value;
 
 use super::{Content, Entry, Error, Node, scalar};
+use crate::manifest::is_other;
 
 /// Most values that anchors and aliases may copy. Aliases of aliases can multiply a small file into
 /// one that fills the memory. The largest application has fewer values.
@@ -24,11 +25,20 @@ pub(crate) fn read(text: &str) -> Result<Vec<Node>, Error> {
         events: Parser::new_from_str_with_options(text, options),
         anchors: BTreeMap::new(),
         copies: 0,
+        repeated: None,
     };
     let mut documents = Vec::new();
     while let Some((event, span)) = reader.next()? {
         if event.is_node() {
-            documents.push(reader.node(event, &span)?);
+            let document = reader.node(event, &span)?;
+            // Charts often set a label twice. As in kubectl, the last value wins in other kinds.
+            if let Some(error) = reader.repeated.take() {
+                let objects = document.clone().into_objects();
+                if !objects.iter().all(|object| is_other(&object.to_value())) {
+                    return Err(error);
+                }
+            }
+            documents.push(document);
         }
     }
     documents.retain(|document| !document.to_value().is_null());
@@ -42,6 +52,8 @@ struct Reader<'a> {
     anchors: BTreeMap<usize, Node>,
     /// Number of values that were copied for anchors and aliases.
     copies: usize,
+    /// First field of the present document that is set twice.
+    repeated: Option<Error>,
 }
 
 impl<'a> Reader<'a> {
@@ -127,7 +139,7 @@ impl<'a> Reader<'a> {
             let before = entries.insert(name.clone(), entry);
             if let Some(before) = before.filter(|before| !before.is_merged) {
                 let message = format!("'{name}' is already set in line {}", before.line);
-                return Err(Error { line, message });
+                self.repeated.get_or_insert(Error { line, message });
             }
         }
     }

@@ -1,0 +1,112 @@
+# The fields of Orlop's kinds that name a ConfigMap, a Secret or an image. A test of the crate
+# orlop-cli compares them with the schema, and prints the right list.
+nameReference:
+- kind: ConfigMap
+  version: v1
+  fieldSpecs:
+  - {group: orlop.dev, kind: AppPlatform, path: spec/apis/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/apis/envFrom/configMapRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/envFrom/configMapRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/initContainers/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/sidecars/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/volumes/configMap/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/envFrom/configMapRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/initContainers/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/sidecars/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/volumes/configMap/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/envFrom/configMapRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/initContainers/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/sidecars/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/volumes/configMap/name}
+  - {group: orlop.dev, kind: AppService, path: spec/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: AppService, path: spec/envFrom/configMapRef/name}
+  - {group: orlop.dev, kind: AppService, path: spec/initContainers/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: AppService, path: spec/sidecars/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: AppService, path: spec/volumes/configMap/name}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/envFrom/configMapRef/name}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/initContainers/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/sidecars/env/configMapKeyRef/name}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/volumes/configMap/name}
+- kind: Secret
+  version: v1
+  fieldSpecs:
+  - {group: orlop.dev, kind: AppPlatform, path: spec/apis/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/apis/envFrom/secretRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/apis/imagePullSecrets/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/apis/routes/cdn/purge/secretName}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/brokers/imagePullSecrets/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/caches/imagePullSecrets/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/databases/external/secretName}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/databases/imagePullSecrets/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/edge/imagePullSecrets/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/edge/tls/secretName}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/envFrom/secretRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/imagePullSecrets/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/initContainers/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/sidecars/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/volumes/secret/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/envFrom/secretRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/imagePullSecrets/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/initContainers/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/routes/cdn/purge/secretName}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/sidecars/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/volumes/secret/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/envFrom/secretRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/imagePullSecrets/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/initContainers/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/sidecars/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/volumes/secret/name}
+  - {group: orlop.dev, kind: AppService, path: spec/cdn/purge/secretName}
+  - {group: orlop.dev, kind: AppService, path: spec/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: AppService, path: spec/envFrom/secretRef/name}
+  - {group: orlop.dev, kind: AppService, path: spec/imagePullSecrets/name}
+  - {group: orlop.dev, kind: AppService, path: spec/initContainers/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: AppService, path: spec/sidecars/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: AppService, path: spec/volumes/secret/name}
+  - {group: orlop.dev, kind: BrokerTier, path: spec/imagePullSecrets/name}
+  - {group: orlop.dev, kind: CacheTier, path: spec/imagePullSecrets/name}
+  - {group: orlop.dev, kind: DatabaseTier, path: spec/external/secretName}
+  - {group: orlop.dev, kind: DatabaseTier, path: spec/imagePullSecrets/name}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/envFrom/secretRef/name}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/imagePullSecrets/name}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/initContainers/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/sidecars/env/secretKeyRef/name}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/volumes/secret/name}
+images:
+  - {group: orlop.dev, kind: AppPlatform, path: spec/apis/release/checks/job/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/apis/release/migrate/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/brokers/rabbitmq/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/caches/proxy/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/caches/valkey/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/databases/postgres/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/initContainers/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/sidecars/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/initContainers/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/release/checks/job/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/release/migrate/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/services/sidecars/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/initContainers/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/workers/sidecars/image}
+  - {group: orlop.dev, kind: AppService, path: spec/image}
+  - {group: orlop.dev, kind: AppService, path: spec/initContainers/image}
+  - {group: orlop.dev, kind: AppService, path: spec/release/checks/job/image}
+  - {group: orlop.dev, kind: AppService, path: spec/release/migrate/image}
+  - {group: orlop.dev, kind: AppService, path: spec/sidecars/image}
+  - {group: orlop.dev, kind: BrokerTier, path: spec/rabbitmq/image}
+  - {group: orlop.dev, kind: CacheTier, path: spec/proxy/image}
+  - {group: orlop.dev, kind: CacheTier, path: spec/valkey/image}
+  - {group: orlop.dev, kind: DatabaseTier, path: spec/postgres/image}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/image}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/initContainers/image}
+  - {group: orlop.dev, kind: WorkerPool, path: spec/sidecars/image}
