@@ -400,6 +400,8 @@ fn passed(checks: ChecksSource, now: Timestamp) -> Snapshot<CheckResults> {
             last_attempt: now,
             passed: u32::MAX,
             failed: 0,
+            unreachable: 0,
+            last: None,
             last_failure: None,
         };
         (request.name, count)
