@@ -48,11 +48,7 @@ pub(crate) fn is_other(value: &Value) -> bool {
         2..=4 => is_own_kind,
         _ => is_own_kind && !group.contains('.'),
     };
-    let is_kind = !kind.is_empty()
-        && kind
-            .chars()
-            .all(|it| it.is_ascii_alphanumeric() || it == '-');
-    is_kind && !is_typo && !group.starts_with("orlop")
+    !is_typo && !group.starts_with("orlop")
 }
 
 impl When {
@@ -81,6 +77,14 @@ impl When {
 
 impl Other {
     pub(super) fn new(mut value: Value) -> Result<Self, Vec<Mistake>> {
+        let kind = value["kind"].as_str().unwrap_or_default();
+        let is_allowed = |it: char| it.is_ascii_alphanumeric() || it == '-';
+        if kind.is_empty() || !kind.chars().all(is_allowed) {
+            return Err(vec![(
+                "kind".to_owned(),
+                "must consist of ASCII letters and digits",
+            )]);
+        }
         let when = When::of(&value);
         let is_skipped = matches!(when, When::Never(_));
         let name = value["metadata"]["name"].as_str();

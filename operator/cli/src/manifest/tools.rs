@@ -69,9 +69,10 @@ fn a_typo_in_a_kind_or_the_group_of_orlop_is_a_mistake() {
         ("orlp.io/v1alpha1", "appplatform"),
         ("v1alpha1", "AppService"),
         ("apps/v1", "WorkerPool"),
+        ("v1", "Secret."),
     ] {
         let mistakes = mistakes(&object(version, kind, "{name: a}"));
-        assert!(mistakes.contains("must be"), "{version} {kind}: {mistakes}");
+        assert!(mistakes.contains(": must "), "{version} {kind}: {mistakes}");
     }
     for (version, kind) in [("v1", "Service"), ("workers.example.org/v1", "WorkerPool")] {
         let manifests = read(&object(version, kind, "{name: a}")).unwrap();
