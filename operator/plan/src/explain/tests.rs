@@ -168,12 +168,12 @@ fn a_decision_about_a_release_is_explained_with_its_commands() {
         "`orlop release resume shop-web -n test`"
     );
     let hold = json!({"revision": "b", "instead": "a", "reason": "Aborted", "message": "", "since": SINCE});
-    let held = Shop::new(
+    let shop = Shop::new(
         Reason::ReleaseHeld,
         json!({"activeRevision": "a", "hold": hold}),
     );
     assert_eq!(
-        held.with_ready_pod("a").explained(),
+        shop.with_ready_pod("a").explained(),
         [
             "declare another revision, or release this one: `orlop release promote shop-web -n test`",
             "nothing: revision a answers, b is held back",
