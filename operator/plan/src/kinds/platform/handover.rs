@@ -125,16 +125,16 @@ impl Handover<'_> {
     }
 
     /// Whether a revision of `user` that may still run uses the component.
-    fn has_used(&self, user: &ObjectName, used: &ObjectName) -> bool {
-        self.live(user).is_some_and(|it| uses(it).contains(used))
-            || self.is_recorded_user(&self.component(user), used)
+    fn has_used(&self, user: &ObjectName, old: &ObjectName) -> bool {
+        self.live(user).is_some_and(|it| uses(it).contains(old))
+            || self.is_recorded_user(&self.component(user), old)
     }
 
-    fn is_recorded_user(&self, user: &str, used: &ObjectName) -> bool {
+    fn is_recorded_user(&self, user: &str, old: &ObjectName) -> bool {
         let mut recorded = self.recorded.iter().flat_map(|status| &status.retiring);
         recorded.any(|it| {
-            it.name == self.component(used)
-                && it.kind == used.kind.as_str()
+            it.name == self.component(old)
+                && it.kind == old.kind.as_str()
                 && it.needed_by.iter().any(|other| other == user)
         })
     }

@@ -19,14 +19,14 @@ use super::{
 /// Sends the requests for all hosts of the routes to the edge, which then selects the route.
 pub(super) fn ingress(
     platform: &ValidatedPlatform,
-    routed: &[Routed<'_>],
+    components: &[Routed<'_>],
     edge: &Edge,
     EdgeIngress {
         class_name,
         annotations,
     }: &EdgeIngress,
 ) -> Ingress {
-    let routes = routed.iter().flat_map(|it| it.routes);
+    let routes = components.iter().flat_map(|it| it.routes);
     // A route without a host needs a rule without a host.
     let hosts: BTreeSet<Option<&String>> = routes.map(|route| route.host.as_ref()).collect();
     let rules = hosts.into_iter().map(|host| rule(platform, host));

@@ -150,8 +150,8 @@ fn routed(served: &[Served]) -> Vec<Routed<'_>> {
     routed.collect()
 }
 
-fn entries<'a>(routed: &'a [Routed<'a>]) -> Vec<Entry<'a>> {
-    let entries = routed.iter().flat_map(|component| {
+fn entries<'a>(components: &'a [Routed<'a>]) -> Vec<Entry<'a>> {
+    let entries = components.iter().flat_map(|component| {
         let routes = component.routes.iter();
         routes.map(move |route| Entry { component, route })
     });
