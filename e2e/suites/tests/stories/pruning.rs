@@ -18,10 +18,12 @@ async fn objects_of_a_removed_service_are_deleted_and_all_others_stay() -> Resul
         let both = fixture("two-services")?;
         namespace.start(&both).await?;
         let before = operator_objects(namespace).await?;
+        // The edge gets a configuration with another name.
+        let prefixes = ["two-services-extra", "two-services-edge-"];
         let (removed, others): (BTreeMap<_, _>, BTreeMap<_, _>) = before
             .into_iter()
-            .partition(|(identity, _)| identity.name.starts_with("two-services-extra"));
-        ensure!(removed.len() >= 4, "it had only {:?}", removed.keys());
+            .partition(|(it, _)| prefixes.iter().any(|prefix| it.name.starts_with(prefix)));
+        ensure!(removed.len() >= 5, "it had only {:?}", removed.keys());
 
         let mut one = both;
         let services = one.pointer_mut("/spec/services");
