@@ -94,6 +94,30 @@ fn a_job_or_a_revision_that_an_upgrade_would_start_is_found() {
 }
 
 #[test]
+fn a_version_that_was_taken_back_before_the_upgrade_stays_back_when_its_secret_changes() {
+    let mut cluster = ReleasedCluster::read("ad57d67/programs");
+    cluster.reconcile();
+    cluster.edit(Kind::Secret, |secret| {
+        if secret["metadata"]["name"] == "provider" {
+            // "new" in base64.
+            secret["data"]["token"] = json!("bmV3");
+        }
+    });
+    cluster.reconcile();
+    let mut versions = Vec::new();
+    for (name, object) in &cluster.objects {
+        if name.kind == Kind::Deployment && name.name.starts_with("site-undone-") {
+            let pod = object.to_value().unwrap()["spec"]["template"]["spec"].take();
+            let mut variables = pod["containers"][0]["env"].as_array().unwrap().iter();
+            let version = variables.find(|it| it["name"] == "REVISION").unwrap();
+            versions.push(version["value"].clone());
+        }
+    }
+    // The running revision, and the same version with the new value.
+    assert_eq!(versions, ["first", "first"]);
+}
+
+#[test]
 fn a_tier_keeps_its_rendering_if_a_policy_has_changed_its_pods() {
     let mut cluster = ReleasedCluster::read("02d7708/kinds");
     cluster.edit(Kind::StatefulSet, |set| {
