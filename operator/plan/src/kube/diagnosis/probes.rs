@@ -7,18 +7,22 @@ use k8s_openapi::api::{
     apps::v1::Deployment,
     core::v1::{ContainerStateTerminated, ContainerStatus, Pod, Probe},
 };
-use orlop_crds::{Duration, Reason};
+use orlop_crds::{CommonStatus as _, ConditionType, Duration, Reason};
 
 use super::{
     Cause, RECOVERED_AFTER, has_run_for, is_out_of_memory, last_termination, quoted, started_at,
 };
-use crate::{Kind, Observed};
+use crate::{Kind, ObjectName, Observed};
 
 /// Failed probes are ignored for this long after the start of a container: it is still starting.
 const WARM_UP: SignedDuration = SignedDuration::from_secs(6);
 /// Time in which a new container may give no answer to its readiness probe. Most servers listen
 /// within it. A slower one declares a startup probe.
 const START_TIME: SignedDuration = SignedDuration::from_mins(2);
+/// The same for a program that may have waited for a data service, whose own start takes minutes.
+const START_TIME_WITH_DATA: SignedDuration = SignedDuration::from_mins(10);
+/// Time in which a worker connects to a broker that has become ready. It pauses between attempts.
+const CONNECT_TIME: SignedDuration = SignedDuration::from_mins(1);
 /// Begin of the message about a container whose probe may still fail.
 pub(super) const STARTING: &str = "the container is starting";
 /// Exit codes of a container that does not handle SIGTERM, or is killed after its grace period.
@@ -46,11 +50,7 @@ pub(super) fn probe_failure(
         if let Some(awaited) = awaited_data_service(observed) {
             return Some(awaited);
         }
-        // A program that answers with an error has started, unless a startup probe says otherwise.
-        let has_answered = message.contains("statuscode");
-        if probe == Some(ProbeKind::Startup)
-            || !has_answered && !has_run_for(status, START_TIME, now)
-        {
+        if probe == Some(ProbeKind::Startup) || may_be_starting(status, &message, observed, now) {
             // Data services describe their start themselves.
             return deployment.map(|_| Cause {
                 reason: Reason::Starting,
@@ -117,10 +117,35 @@ fn is_first_start(pod: &Pod, status: &ContainerStatus) -> bool {
     status.restart_count == 0 && started_at(status).is_some_and(|started| !was_ready(started))
 }
 
+/// Whether a new container may still fail its readiness probe with this message.
+fn may_be_starting(
+    status: &ContainerStatus,
+    message: &str,
+    observed: &Observed,
+    now: Timestamp,
+) -> bool {
+    // A program that answers with an error has started, unless it is about to connect.
+    if message.contains("statuscode") {
+        let brokers = observed.brokers.iter().filter_map(|it| it.status.as_ref());
+        let mut ready = brokers.filter_map(|status| status.condition(ConditionType::Ready));
+        return ready.any(|it| now.duration_since(it.last_transition_time.0) < CONNECT_TIME);
+    }
+    let time = if observed.existing.iter().any(is_data_service) {
+        START_TIME_WITH_DATA
+    } else {
+        START_TIME
+    };
+    !has_run_for(status, time, now)
+}
+
+fn is_data_service(object: &ObjectName) -> bool {
+    object.kind.is_own() && object.kind != Kind::AppService
+}
+
 /// A used data service that is not ready. Programs such as Orlop's runtimes wait for it.
 fn awaited_data_service(observed: &Observed) -> Option<Cause> {
     let mut unready = observed.existing.difference(&observed.ready);
-    let used = unready.find(|it| it.kind.is_own() && it.kind != Kind::AppService)?;
+    let used = unready.find(|it| is_data_service(it))?;
     Some(Cause {
         reason: Reason::DependencyNotReady,
         message: format!(

@@ -213,6 +213,34 @@ fn a_new_pod_may_wait_for_its_data_service() {
 }
 
 #[test]
+fn a_new_pod_has_time_to_connect_after_its_data_service_is_ready() {
+    let reason = |message: &str, ready_secs: i64| {
+        let since = now() - SignedDuration::from_secs(ready_secs);
+        let ready = json!({
+            "type": "Ready", "status": "True", "reason": "Available", "message": "",
+            "lastTransitionTime": since,
+        });
+        let broker = json!({
+            "metadata": {"name": "mq"}, "spec": {"rabbitmq": {}}, "status": {"conditions": [ready]},
+        });
+        let name = ObjectName::new(Kind::BrokerTier, "mq");
+        let observed = Observed {
+            existing: [name.clone()].into(),
+            ready: [name].into(),
+            brokers: vec![serde_json::from_value(broker).unwrap()],
+            ..with_failed_probe(message, None)
+        };
+        let (deployment, pod) = (Deployment::default(), pod(&running_for(200)));
+        diagnose(Some(&deployment), &[&pod], &observed, now()).map(|cause| cause.reason)
+    };
+    let answered = "Readiness probe failed: statuscode: 503";
+    assert_eq!(reason(answered, 5), Some(Reason::Starting));
+    assert_eq!(reason(answered, 60), Some(Reason::ProbeFailing));
+    let refused = "Readiness probe failed: connection refused";
+    assert_eq!(reason(refused, 60), Some(Reason::Starting));
+}
+
+#[test]
 fn a_sidecar_that_never_passes_its_probe_is_named() {
     let message = |seconds: i64, has_started: bool| {
         let mut sidecar = running_for(seconds)["containerStatuses"].take();
