@@ -99,6 +99,15 @@ pub(crate) fn last_failure(job: &Job, observed: &Observed) -> Option<String> {
     failures.max().map(|(_, _, failure)| failure)
 }
 
+/// Whether another attempt follows the failed ones. A Job gets its result some seconds after its last
+/// pod has failed.
+pub(crate) fn has_attempts_left(job: &Job, observed: &Observed) -> bool {
+    let failed =
+        pods(job, observed).filter(|pod| phase(pod) == Some("Failed") && !is_disrupted(pod));
+    let retries = job.spec.as_ref().and_then(|spec| spec.backoff_limit);
+    failed.count() <= usize::try_from(retries.unwrap_or_default()).unwrap_or_default()
+}
+
 /// Whether stopping the Job now could interrupt its program. The status of a Job and of its pods
 /// may be a second late. So a Job counts as running unless its pods have failed or cannot start.
 pub(crate) fn is_running(job: &Job, observed: &Observed) -> bool {

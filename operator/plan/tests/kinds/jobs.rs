@@ -350,6 +350,19 @@ fn a_failed_scheduled_run_is_a_warning_of_a_ready_application() {
 }
 
 #[test]
+fn the_status_announces_a_retry_only_if_one_is_left() {
+    for (retries, is_retried) in [(0, false), (1, true)] {
+        let mut application = Application::new(&scheduled(&json!({"retries": retries})));
+        application.run_schedule("shop-import-1");
+        let ended = json!({"terminated": {"exitCode": 3}});
+        application.add_pod("shop-import-1", "Failed", &ended);
+        application.reconcile();
+        let message = application.component().message.as_ref().unwrap();
+        assert_eq!(message.ends_with("it is retried"), is_retried, "{message}");
+    }
+}
+
+#[test]
 fn a_job_without_a_schedule_runs_once_for_each_change() {
     let mut application = Application::new(&single("first"));
     assert_eq!(application.started(), [""; 0]);

@@ -155,7 +155,9 @@ impl Runs<'_> {
                     return cause(reason, format!("does not run: {message}"));
                 }
                 let why = job::last_failure(job, self.observed)?;
-                cause(Reason::Progressing, format!("{why}{RETRIED}"))
+                let is_retried = job::has_attempts_left(job, self.observed);
+                let next = if is_retried { RETRIED } else { "" };
+                cause(Reason::Progressing, format!("{why}{next}"))
             }
         }
     }
