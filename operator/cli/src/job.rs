@@ -23,7 +23,7 @@ const KIND: &str = "AppPlatform";
 /// Pause between two reads of the application.
 const INTERVAL: Duration = Duration::from_millis(500);
 /// Longest wait for the operator to create the Job. It covers a change of the leader.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
+const ANSWER_TIMEOUT: Duration = Duration::from_mins(1);
 /// Longest wait for the status of a Job that the operator may have created already. It makes a pass
 /// each second.
 const LATE_ANSWER_TIMEOUT: Duration = Duration::from_secs(10);

@@ -197,8 +197,8 @@ impl<'a> Runs<'a> {
 
     /// A component in `uses` that the Job waits for. A scheduled run starts at its time.
     fn unready_component(&self, job: &Job) -> Option<&str> {
-        let mut uses = self.job.declared.uses.iter().map(|it| it.name.as_str());
-        let unready = uses.find(|component| {
+        let mut components = self.job.declared.uses.iter().map(|it| it.name.as_str());
+        let unready = components.find(|component| {
             let kind = self.platform.kind_of(component);
             let name = self.platform.object_name(component);
             let used = kind.and_then(|kind| self.observed.get(kind, &name));
@@ -232,8 +232,7 @@ impl<'a> Runs<'a> {
         if job::is_finished(job) {
             return None;
         }
-        let replaces = self.job.declared.concurrency_policy() == ConcurrencyPolicy::Replace;
-        let is_replaced = replaces
+        let is_replaced = self.job.declared.concurrency_policy() == ConcurrencyPolicy::Replace
             && job::is_active(job)
             && self
                 .waiting()
