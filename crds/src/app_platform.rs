@@ -95,7 +95,8 @@ pub struct AppPlatformSpec {
     pub jobs: Vec<JobComponent>,
 
     /// Release settings for all services, APIs and workers. A component can override each of them.
-    /// Default: the defaults of its settings.
+    /// Workers get only `promote`, `deadline` and `history`. A service with a `claim` for one writer
+    /// gets no `preview` and no `keepOld`. Default: the defaults of its settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub release: Option<ReleaseStrategy>,
 

@@ -5,7 +5,10 @@ mod notes;
 use anyhow::{Context as _, anyhow};
 use jiff::Timestamp;
 use k8s_openapi::api::batch::v1::JobCondition;
-use orlop_crds::{AppPlatform, AppService, BrokerTier, CacheTier, DatabaseTier, WorkerPool};
+use orlop_crds::{
+    AppPlatform, AppService, BrokerTier, CacheTier, CommonStatus as _, DatabaseTier, Reason,
+    WorkerPool,
+};
 use orlop_plan::{Images, Kind, Object, Observed, Reconcile, Reconciler, Settings, Write};
 use serde_json::Value;
 
@@ -74,7 +77,7 @@ fn render(
     declared: &Object,
     namespace: &Namespace<'_>,
     settings: &Settings,
-) -> anyhow::Result<Vec<Value>> {
+) -> Result<Vec<Value>, Failure> {
     let created = match declared {
         Object::AppPlatform(it) => first_writes(it.as_ref(), namespace, settings),
         Object::AppService(it) => first_writes(it.as_ref(), namespace, settings),
@@ -86,7 +89,7 @@ fn render(
     };
     let mut objects = Vec::new();
     for object in created? {
-        let mut value = object.to_value()?;
+        let mut value = object.to_value().map_err(anyhow::Error::from)?;
         if let (Object::Secret(_), Some(fields)) = (&object, value.as_object_mut()) {
             // Generated passwords are not those of the cluster, and copies have the user's values.
             fields.remove("data");
@@ -142,7 +145,7 @@ pub(crate) fn first_writes<K: Planned>(
     declared: &K,
     namespace: &Namespace<'_>,
     settings: &Settings,
-) -> anyhow::Result<Vec<Object>> {
+) -> Result<Vec<Object>, Failure> {
     let mut object = in_cluster(declared, namespace.name);
     let references = Reconciler::new(&object, settings).references();
     let mut observed = Observed {
@@ -160,6 +163,14 @@ pub(crate) fn first_writes<K: Planned>(
     let mut created: Vec<Object> = Vec::new();
     for _ in 0..PASSES_MAX {
         let plan = Reconciler::new(&object, settings).plan(&observed, Timestamp::UNIX_EPOCH);
+        if let Some(cause) = plan
+            .status
+            .cause()
+            .filter(|it| it.reason == Reason::InvalidSpec)
+        {
+            let mistake = format!("{}: {}", cause.object, cause.detail);
+            return Err(Failure::Invalid(vec![mistake]));
+        }
         let written: Vec<_> = plan.writes.into_iter().filter_map(written_object).collect();
         let is_last = !written.is_empty() && written.iter().all(|it| it.kind() != Kind::Job);
         // Without a write and a new status, further passes change nothing.
@@ -176,9 +187,7 @@ pub(crate) fn first_writes<K: Planned>(
         observed.children = created.iter().cloned().map(succeeded).collect();
         object.record(plan.status);
     }
-    Err(anyhow!(
-        "failed to plan: no writes after {PASSES_MAX} passes"
-    ))
+    Err(anyhow!("failed to plan: no writes after {PASSES_MAX} passes").into())
 }
 
 /// Returns a Job as it is after its success. Other objects stay as they are.

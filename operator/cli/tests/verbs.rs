@@ -197,6 +197,43 @@ app.yaml:8: spec.services[0].port: must be at least 1 and at most 65535, but is 
 }
 
 #[test]
+fn release_settings_that_cannot_work_are_refused_unless_they_are_defaults_of_the_application() {
+    let folder = Folder::new("release-settings");
+    let render = |application: &str, service: &str| {
+        let manifest = format!(
+            "apiVersion: orlop.dev/v1alpha1\nkind: AppPlatform\nmetadata: {{name: files}}\n\
+             spec: {{release: {application}, services: [{{name: web, image: web, port: 80, {service}}}]}}\n"
+        );
+        folder.write("app.yaml", manifest);
+        folder.orlop(&["render", "-f", "app.yaml"])
+    };
+    let volume = "volumes: [{name: data, path: /data, claim: {size: 1Gi}}]";
+    let refused = [
+        (format!("{volume}, replicas: 2"), "ReadWriteMany"),
+        (
+            format!("{volume}, release: {{keepOld: 1m}}"),
+            "`spec.release.keepOld` must be 0s",
+        ),
+        (
+            format!("{volume}, release: {{preview: {{}}}}"),
+            "cannot run beside the old one",
+        ),
+        (
+            "release: {preview: {path: /next}}".to_owned(),
+            "has no `routes`",
+        ),
+    ];
+    for (service, reason) in refused {
+        let output = render("{}", &service);
+        let message = text(&output.stderr);
+        assert_eq!(output.status.code(), Some(3), "{service}: {message}");
+        assert!(message.contains(reason), "{service}: {message}");
+    }
+    let output = render("{keepOld: 1m, preview: {path: /next}}", volume);
+    assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
+}
+
+#[test]
 fn mistakes_in_several_files_are_reported_together() {
     let folder = Folder::new("several");
     folder.write("a.yaml", "kind: Pod\n");

@@ -12,7 +12,7 @@ use orlop_crds::{
     release::WorkerRelease,
 };
 
-use super::validate::{ValidatedPlatform, template_with_defaults};
+use super::{release_settings::template_with_defaults, validate::ValidatedPlatform};
 use crate::{Kind, Object, Owner};
 
 /// Used components come before their users.
@@ -61,7 +61,7 @@ fn api(platform: &ValidatedPlatform, component: &ApiComponent) -> AppService {
             api: Some(with_object_names(platform, api)),
             classes: classes(platform, api),
             cdn: cdn(routes),
-            template: template_with_defaults(&platform.spec, template),
+            template: template_with_defaults(&platform.spec, template, &[]),
             uses: Vec::new(),
         },
         status: None,
@@ -125,7 +125,11 @@ fn service(platform: &ValidatedPlatform, component: &ServiceComponent) -> AppSer
             api: None,
             classes: Vec::new(),
             cdn: None,
-            template: template_with_defaults(&platform.spec, template),
+            template: template_with_defaults(
+                &platform.spec,
+                template,
+                &container.extensions.volumes,
+            ),
             uses: uses.collect(),
         },
         status: None,

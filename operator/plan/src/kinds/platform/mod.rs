@@ -8,6 +8,7 @@ mod handover;
 mod ingress;
 mod jobs;
 mod nginx;
+mod release_settings;
 mod rollout;
 mod status;
 mod validate;
@@ -65,6 +66,10 @@ impl Reconcile for AppPlatform {
         let copies = rollout::secret_names(platform, observed).into_iter();
         let copies = copies.map(|name| ObjectName::new(Kind::Secret, &name));
         copies.chain(jobs::claim_names(platform)).collect()
+    }
+
+    fn refusal(platform: &ValidatedPlatform, observed: &Observed) -> Option<Invalid> {
+        release_settings::refusal(platform, observed)
     }
 
     fn plan(

@@ -12,12 +12,15 @@ use orlop_crds::{
     app_platform::BrokerComponent,
     cdn::Cdn,
     edge::{Edge, Route, RouteProtocol},
-    pod::{Protocol, ServiceTemplate},
+    pod::Protocol,
     release::Preview,
 };
 
 pub(crate) use self::job::ValidatedJob;
-use super::EDGE;
+use super::{
+    EDGE,
+    release_settings::{self, template_with_defaults},
+};
 use crate::{Invalid, Kind, Settings, engine::validation::object_name, kinds::cache};
 
 /// Longest name. It leaves room for `-` and the 20 characters of a component.
@@ -189,33 +192,15 @@ fn components(spec: &AppPlatformSpec) -> Vec<(&str, Kind)> {
 }
 
 fn routed(spec: &AppPlatformSpec) -> impl Iterator<Item = Routed<'_>> {
-    let apis = spec.apis.iter();
-    let services = spec.services.iter();
-    let components = apis
-        .map(|it| (&it.name, &it.routes, &it.template))
-        .chain(services.map(|it| (&it.name, &it.routes, &it.template)));
-    components.map(|(name, routes, template)| {
-        let release = template_with_defaults(spec, template).release;
+    release_settings::components(spec).map(|it| {
+        let release = template_with_defaults(spec, it.template, it.volumes).release;
         let preview = release.and_then(|release| release.strategy.preview);
         Routed {
-            name,
-            routes,
+            name: it.name,
+            routes: it.routes,
             preview: preview.filter(Preview::is_at_edge),
         }
     })
-}
-
-/// The template of a component with the release options of the application as defaults.
-pub(super) fn template_with_defaults(
-    spec: &AppPlatformSpec,
-    declared: &ServiceTemplate,
-) -> ServiceTemplate {
-    let mut template = declared.clone();
-    if let Some(application) = &spec.release {
-        let release = template.release.get_or_insert_default();
-        release.strategy = release.strategy.or(application);
-    }
-    template
 }
 
 /// The objects of a cache have longer suffixes than those of other kinds.

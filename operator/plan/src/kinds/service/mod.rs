@@ -80,7 +80,7 @@ impl Reconcile for AppService {
 
     fn refusal(service: &ValidatedService, observed: &Observed) -> Option<Invalid> {
         let mounter = service.mounter();
-        mounter.refusal(&service.revision, service.conflict(), observed)
+        mounter.refusal(Some(&service.revision), service.conflict(), observed)
     }
 
     /// Checks of the release, while one is in progress.

@@ -98,8 +98,9 @@ impl Reconcile for WorkerPool {
         let conflict = pool
             .conflict()
             .filter(|_| !pool.extensions.volumes.is_empty())?;
-        let spec = build::revision(pool, declared_queue(pool, observed)?);
-        pool.mounter().refusal(&spec, Some(conflict), observed)
+        let spec = declared_queue(pool, observed).map(|queue| build::revision(pool, queue));
+        pool.mounter()
+            .refusal(spec.as_ref(), Some(conflict), observed)
     }
 
     fn sources(pool: &ValidatedPool, observed: &Observed) -> Sources {

@@ -79,13 +79,13 @@ impl Mounter<'_> {
     }
 
     /// Why the declared settings cannot work with a claim for one writer. `spec` is the revision of
-    /// the spec without the values.
+    /// the spec without the values, if it is known.
     ///
     /// Earlier versions of Orlop accepted such settings. A spec that one of them has released keeps
     /// running, and is refused with its next change.
     pub(crate) fn refusal(
         &self,
-        spec: &Revision,
+        spec: Option<&Revision>,
         conflict: Option<Conflict>,
         observed: &Observed,
     ) -> Option<Invalid> {
@@ -96,7 +96,7 @@ impl Mounter<'_> {
             let data = stored.data.as_ref();
             let labels = data.and_then(|data| data.0["template"]["metadata"]["labels"].as_object());
             let mut names = labels.into_iter().flat_map(|labels| labels.keys());
-            configuration::is_of_spec(stored, self.name, spec)
+            spec.is_none_or(|spec| configuration::is_of_spec(stored, self.name, spec))
                 && !names.any(|name| name.starts_with(labels::WRITER_OF))
         });
         let message = format!("{why}, because volume '{volume}' has no access mode ReadWriteMany");
