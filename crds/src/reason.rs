@@ -192,7 +192,9 @@ impl Reason {
                 "the container was killed because it used more memory than its limit"
             }
             Self::ShardLost => "the data of a cache shard is not available",
-            Self::Unreachable => "a data service runs but does not answer",
+            Self::Unreachable => {
+                "the operator cannot reach a data service that runs, or the target of a check"
+            }
             Self::CrashLooping => "the container exits again and again",
             Self::ProbeFailing => "the container runs, but its probe fails",
             Self::MigrationFailed => {
@@ -270,7 +272,9 @@ impl Reason {
                 "raise `resources.limits.memory`, or reduce the memory usage of the program"
             }
             Self::ShardLost => "restore the node or the volume of the named shard",
-            Self::Unreachable => "read the log of the container, and check the network policies",
+            Self::Unreachable => {
+                "read the log of the container, and check that a NetworkPolicy admits the operator"
+            }
             Self::CrashLooping => "read the log of the container",
             Self::ProbeFailing => "correct the program, `port` or `probes`, for example `startup`",
             Self::MigrationFailed => {

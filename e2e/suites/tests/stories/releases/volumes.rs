@@ -2,7 +2,7 @@
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Pod;
-use kube::api::DeleteParams;
+use kube::{ResourceExt as _, api::DeleteParams};
 use orlop_crds::{Reason, release::HoldReason};
 use orlop_suites::{ReleaseTarget, WAIT_MAX, eventually, in_namespace, with};
 use serde_json::{Value, json};
@@ -43,9 +43,38 @@ async fn a_service_waits_for_the_writer_of_its_volume_and_obeys_its_check() -> R
             record.previous_revision.is_none(),
             "it was switched: {record:?}"
         );
-        Ok(())
+        a_deleted_pod_ends_before_its_replacement_starts(&target, &first).await
     })
     .await
+}
+
+/// Kubernetes creates the replacement at once, and only the scheduler keeps it from the volume.
+async fn a_deleted_pod_ends_before_its_replacement_starts(
+    target: &ReleaseTarget,
+    revision: &str,
+) -> Result<()> {
+    let old = target
+        .pods(revision)
+        .await?
+        .pop()
+        .context("there is no pod")?;
+    let old = old.name_any();
+    let pods = target.namespace.api::<Pod>();
+    pods.delete(&old, &DeleteParams::default()).await?;
+    let has_node = |pod: &Pod| pod.spec.as_ref().is_some_and(|it| it.node_name.is_some());
+    let phase = |pod: &Pod| pod.status.as_ref().and_then(|it| it.phase.clone());
+    let old_phase = eventually(WAIT_MAX, "the replacement has a node", async || {
+        let pods = target.pods(revision).await?.into_iter();
+        let (old, new): (Vec<_>, Vec<_>) = pods.partition(|pod| pod.name_any() == old);
+        ensure!(new.iter().any(has_node), "it has none");
+        Ok(old.first().and_then(phase))
+    })
+    .await?;
+    ensure!(
+        old_phase.as_deref() != Some("Running"),
+        "the old pod still runs"
+    );
+    Ok(())
 }
 
 fn manifest(revision: &str, status: &str) -> Result<Value> {

@@ -189,6 +189,7 @@ impl<'a> View<'a> {
             let pods: Vec<&Pod> = pods_of(observed, &self.goal).collect();
             let of_pods =
                 diagnosis::diagnose(observed.deployment(&name), &pods, observed, self.now);
+            let of_pods = of_pods.map(|it| service.exclusive.unless_replacing(it, observed));
             let unreachable = checks::unreachable_check(service, observed).map(|message| Cause {
                 reason: Reason::Unreachable,
                 message,

@@ -115,13 +115,15 @@ impl View<'_> {
             .collect();
         let deployment = goal.as_ref().and_then(|goal| self.deployment(goal));
         let of_pods = diagnosis::diagnose(deployment, &pods, self.observed, self.now);
+        let exclusive = &self.declared.exclusive;
+        let of_pods = of_pods.map(|it| exclusive.unless_replacing(it, self.observed));
         let missing_quota = messages::missing_quota(self.record, self.observed);
         let missing_value = self.missing_value(deployment);
         let causes = of_pods
             .into_iter()
             .chain(missing_quota)
             .chain(missing_value)
-            .chain(self.declared.exclusive.in_use(self.observed));
+            .chain(exclusive.in_use(self.observed));
         let hold = self.record.hold.as_ref();
         causes
             .map(|Cause { reason, message }| self.root_cause(reason, message))

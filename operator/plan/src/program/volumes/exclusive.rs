@@ -292,6 +292,21 @@ impl ExclusiveClaims {
         }
     }
 
+    /// The cause, unless it is only that a new pod waits for the end of the one that it replaces.
+    pub(crate) fn unless_replacing(&self, cause: Cause, observed: &Observed) -> Cause {
+        let mut pods = observed.pods.iter();
+        let is_replacing = cause.reason == Reason::Unschedulable
+            && !self.wanted.is_empty()
+            && pods.any(|pod| pod.metadata.deletion_timestamp.is_some());
+        if !is_replacing {
+            return cause;
+        }
+        Cause {
+            reason: Reason::Starting,
+            message: "its new pod waits until the old one has freed their volume".to_owned(),
+        }
+    }
+
     /// The other workload that keeps the pods from starting, if there is one.
     pub(crate) fn in_use(&self, observed: &Observed) -> Option<Cause> {
         let (pod, claim) = self.other_writer(observed)?;
