@@ -285,7 +285,7 @@ const INCOMPLETE: &str = "incomplete";
 /// a Secret changes nothing that runs. The first revision reads the objects themselves, and the
 /// kubelet waits for them.
 pub(crate) fn declare(
-    spec: Revision,
+    spec: &Revision,
     sources: &Sources,
     owner: &str,
     record: &ReleaseRecord,
@@ -296,8 +296,7 @@ pub(crate) fn declare(
     let (revision, mut configuration) =
         read.unwrap_or_else(|missing| incomplete(spec.clone(), owner, record, observed, missing));
     let hold = record.hold.as_ref();
-    let renewal =
-        hold.and_then(|hold| taken_back::renew(hold, &spec, is_complete, owner, observed));
+    let renewal = hold.and_then(|hold| taken_back::renew(hold, spec, is_complete, owner, observed));
     if let Some(renewal) = renewal {
         configuration.values.extend(renewal.values);
         (configuration.instead, configuration.renewed) = (Some(renewal.instead), renewal.template);

@@ -57,7 +57,7 @@ impl ValidatedService {
     /// The service with the revision that the observed ConfigMaps and Secrets declare.
     pub(crate) fn configured(&self, observed: &Observed) -> Self {
         let (revision, configuration) = configuration::declare(
-            self.revision.clone(),
+            &self.revision,
             &self.sources,
             &self.name,
             &self.record,

@@ -204,7 +204,7 @@ impl<'a> Declared<'a> {
         let queue = declared_queue(pool, observed);
         let declared = queue.map(|queue| {
             let spec = build::revision(pool, queue);
-            configuration::declare(spec, &pool.sources, name, &pool.record, observed)
+            configuration::declare(&spec, &pool.sources, name, &pool.record, observed)
         });
         let (revision, configuration) = match declared {
             Some((revision, configuration)) => (Some(revision), configuration),
