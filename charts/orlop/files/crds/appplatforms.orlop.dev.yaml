@@ -3564,7 +3564,8 @@ spec:
               release:
                 description: |-
                   Release settings for all services, APIs and workers. A component can override each of them.
-                  Default: the defaults of its settings.
+                  Workers get only `promote`, `deadline` and `history`. A service with a `claim` for one writer
+                  gets no `preview` and no `keepOld`. Default: the defaults of its settings.
                 properties:
                   deadline:
                     description: |-
