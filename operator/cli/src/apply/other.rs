@@ -175,11 +175,11 @@ impl<'a> Placed<'a> {
         };
         let live = api.get_opt(self.name()).await;
         let live = live.with_context(|| format!("failed to read {}", self.title()))?;
-        let managed = live
+        let entries = live
             .as_ref()
             .and_then(|it| it.metadata.managed_fields.as_deref());
-        let managed = managed.unwrap_or_default();
-        let former = ownership::former_managers(managed).into_iter();
+        let entries = entries.unwrap_or_default();
+        let former = ownership::former_managers(entries).into_iter();
         let former: Vec<_> = former.map(str::to_owned).collect();
         let parameters = super::parameters(manager, force);
         let mut stored = match dry_run::merged(api, &self.body, parameters, &former).await {
@@ -190,7 +190,7 @@ impl<'a> Placed<'a> {
             Err(error) => return Err(self.refusal(error)),
         };
         // A dry run cannot take over fields, so it keeps the keys that `kubectl apply` has set.
-        let (own, others) = ownership::own_and_other_fields(managed, manager);
+        let (own, others) = ownership::own_and_other_fields(entries, manager);
         for field in ["data", "binaryData"] {
             if let Some(values) = stored.get_mut(field).filter(|_| self.other.has_values()) {
                 let tree = format!("f:{field}");
