@@ -14,7 +14,13 @@ use super::app::App;
 /// Copies the edge of Orlop's application to the application of another tool.
 pub(super) async fn copy(orlop: &TestNamespace, app: &App) -> Result<()> {
     let name = app.edge();
-    let config = orlop.api::<ConfigMap>().get(&name).await?.data;
+    let deployment = orlop.api::<Deployment>().get(&name).await?.spec;
+    let deployment = deployment.context("the edge has no spec")?;
+    let mut pod = deployment.template.spec.context("its pods have no spec")?;
+    let mut volumes = pod.volumes.iter().flatten();
+    let config_name = volumes.find_map(|it| Some(it.config_map.as_ref()?.name.clone()));
+    let config_name = config_name.context("its pods have no ConfigMap")?;
+    let config = orlop.api::<ConfigMap>().get(&config_name).await?.data;
     let config = serde_json::to_string(&config.context("the edge has no configuration")?)?;
     let config = config.replace(
         &format!(".{}.svc", orlop.name()),
@@ -22,9 +28,6 @@ pub(super) async fn copy(orlop: &TestNamespace, app: &App) -> Result<()> {
     );
     let config: serde_json::Value = serde_json::from_str(&config)?;
 
-    let deployment = orlop.api::<Deployment>().get(&name).await?.spec;
-    let deployment = deployment.context("the edge has no spec")?;
-    let mut pod = deployment.template.spec.context("its pods have no spec")?;
     // The constraints select Orlop's labels.
     pod.topology_spread_constraints = None;
     let service = orlop.api::<Service>().get(&name).await?.spec;
@@ -33,7 +36,7 @@ pub(super) async fn copy(orlop: &TestNamespace, app: &App) -> Result<()> {
     let labels = json!({"app": name});
     for object in [
         json!({
-            "apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name},
+            "apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": config_name},
             "data": config,
         }),
         json!({

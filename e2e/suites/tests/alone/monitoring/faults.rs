@@ -16,8 +16,9 @@ pub(super) struct Fault {
     may_fire: &'static [&'static str],
 }
 
-pub(super) const ALL: [Fault; 11] = [
+pub(super) const ALL: [Fault; 12] = [
     DATABASE, QUERIES, CACHE, BROKER, SERVICE, HANDLER, JOBS, GATE, CHECK, WRITES, OPERATOR,
+    CERTIFICATE,
 ];
 
 const NOT_READY: &str = "OrlopApplicationNotReady";
@@ -77,6 +78,12 @@ pub(super) const OPERATOR: Fault = Fault {
     name: "stopped-operator",
     fires: &["OrlopOperatorDown"],
     may_fire: &[],
+};
+pub(super) const CERTIFICATE: Fault = Fault {
+    name: "expiring-certificate",
+    fires: &["OrlopCertificateExpiring"],
+    // The pods of the edge are replaced.
+    may_fire: &[NOT_READY, "OrlopTargetDown"],
 };
 
 impl Fault {

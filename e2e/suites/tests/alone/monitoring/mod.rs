@@ -23,6 +23,7 @@ use orlop_suites::{
     TestNamespace, WAIT_MAX, document, eventually, figure, fixture, in_namespace, observe_for,
     process::Paused, with,
 };
+use rcgen::{CertificateParams, KeyPair, date_time_ymd};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
@@ -214,6 +215,34 @@ async fn alerts_fire_while_the_operator_cannot_write_or_does_not_run() -> Result
         };
         let fault = faults::OPERATOR;
         fault.check(namespace, &prometheus, scale("0"), start).await
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Prometheus: cargo xtask soak monitoring"]
+async fn an_alert_fires_while_a_certificate_is_not_renewed() -> Result<()> {
+    in_namespace("certificate-alert", async |namespace| {
+        let store = async |days_left: u64| {
+            let key = KeyPair::generate()?;
+            let mut certificate = CertificateParams::new(["shop.example.com".to_owned()])?;
+            let end = u64::try_from(Timestamp::now().as_second())? + days_left * 86_400;
+            certificate.not_after = date_time_ymd(1970, 1, 1) + Duration::from_secs(end);
+            let chain = certificate.self_signed(&key)?.pem();
+            let secret = json!({
+                "apiVersion": "v1", "kind": "Secret", "metadata": {"name": "certificate"},
+                "stringData": {"tls.crt": chain, "tls.key": key.serialize_pem()},
+            });
+            namespace.apply(&secret).await.map(drop)
+        };
+        store(90).await?;
+        let edge = json!({"tls": [{"secretName": "certificate"}]});
+        let manifest = with(fixture("two-services")?, "/spec/edge", edge)?;
+        namespace.start(&manifest).await?;
+        let (_, prometheus) = monitor(namespace, LONG_RELEASE_SECS).await?;
+        let renew = async |()| store(90).await;
+        let fault = faults::CERTIFICATE;
+        fault.check(namespace, &prometheus, store(1), renew).await
     })
     .await
 }
