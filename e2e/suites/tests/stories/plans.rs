@@ -9,8 +9,8 @@ use std::{collections::BTreeSet, path::PathBuf};
 use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
 use orlop_suites::{
-    TestNamespace, WAIT_MAX, built, document, eventually, figure, fixture, in_namespace,
-    ready_object, soak_value, with,
+    TestNamespace, WAIT_MAX, built, document, eventually, eventually_intact, figure, fixture,
+    in_namespace, ready_object, soak_value, with,
 };
 use serde_json::{Value, json};
 use tokio::{fs, process::Command};
@@ -146,10 +146,11 @@ impl<'a> User<'a> {
             Ok(())
         })
         .await?;
-        let effects = eventually(WAIT_MAX, "the announced pods and claims end", async || {
-            before.compare(&Running::read(self.namespace).await?, &plan)
-        })
-        .await?;
+        let effects =
+            eventually_intact(WAIT_MAX, "the announced pods and claims end", async || {
+                before.compare(&Running::read(self.namespace).await?, &plan)
+            })
+            .await?;
         let made = self.made(began).await?;
         let further: Vec<_> = made.difference(&announced).collect();
         ensure!(further.is_empty(), "{further:?} are not in {plan}");

@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::api::ListParams;
 use orlop_crds::AppService;
-use orlop_suites::{TestNamespace, WAIT_MAX, eventually, fixture, get, in_namespace, with};
+use orlop_suites::{TestNamespace, WAIT_MAX, eventually_intact, fixture, get, in_namespace, with};
 use serde_json::json;
 
 #[tokio::test]
@@ -65,7 +65,7 @@ async fn answers_until(
         .await?;
     let mut answers = BTreeSet::new();
     let what = format!("{component} answers '{expected}'");
-    eventually(WAIT_MAX, what, async || {
+    eventually_intact(WAIT_MAX, what, async || {
         let answer = get(SocketAddr::new(ip, 80), "/").await?.body;
         answers.insert(answer.clone());
         ensure!(answer == expected, "it answers '{answer}'");

@@ -149,7 +149,9 @@ fn lines(target: &ReleaseTarget, style: Style, now: Timestamp) -> Vec<String> {
     let is_first = release.as_ref().is_some_and(ReleaseStatus::is_first);
     let served = match active_revision {
         Some(revision) if !is_first => {
-            format!("revision {revision} is served, {} ready", target.summary)
+            let has_none_ready = target.summary.starts_with("0/");
+            let state = if has_none_ready { "active" } else { "served" };
+            format!("revision {revision} is {state}, {} ready", target.summary)
         }
         _ => "no revision is served yet".to_owned(),
     };

@@ -140,7 +140,7 @@ fn abort(
         _ => "",
     };
     let message =
-        format!("revision {revision} is held back, revision {instead} keeps running{migration}");
+        format!("revision {revision} is held back, revision {instead} replaces it{migration}");
     state.hold = Some(RevisionHold {
         revision: revision.clone(),
         instead,

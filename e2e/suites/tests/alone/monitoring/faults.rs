@@ -17,7 +17,17 @@ pub(super) struct Fault {
 }
 
 pub(super) const ALL: [Fault; 12] = [
-    DATABASE, QUERIES, CACHE, BROKER, SERVICE, HANDLER, JOBS, GATE, CHECK, WRITES, OPERATOR,
+    DATABASE,
+    QUERIES,
+    CACHE,
+    BROKER,
+    SERVICE,
+    HANDLER,
+    JOBS,
+    GATE,
+    CHECK,
+    WRITES,
+    OPERATOR,
     CERTIFICATE,
 ];
 

@@ -25,7 +25,7 @@ use self::{
 };
 use crate::{
     Invalid, Kind, ObjectName, Observed, Reconcile, Report, Settings, Writes,
-    engine::next_while_starting, kinds::cache, kube::quota,
+    engine::next_while_starting, kinds::cache, kube::quota, program::job,
 };
 
 /// Component name of the edge. No other component may have it.
@@ -66,6 +66,12 @@ impl Reconcile for AppPlatform {
         let copies = rollout::secret_names(platform, observed).into_iter();
         let copies = copies.map(|name| ObjectName::new(Kind::Secret, &name));
         copies.chain(jobs::claim_names(platform)).collect()
+    }
+
+    /// A run that waits for its start may need a claim that a pod of another workload has.
+    fn needs_pods_with_claims(_platform: &ValidatedPlatform, observed: &Observed) -> bool {
+        let mut jobs = observed.jobs();
+        !observed.claims.is_empty() && jobs.any(|it| job::is_suspended(it) && !job::is_finished(it))
     }
 
     fn refusal(platform: &ValidatedPlatform, observed: &Observed) -> Option<Invalid> {
