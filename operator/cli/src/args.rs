@@ -116,7 +116,7 @@ pub(crate) struct Init {
 
 #[derive(clap::Args)]
 pub(crate) struct Files {
-    /// Manifest with one or several documents; `-` is standard input
+    /// Manifests, also the output of `kustomize build` or `helm template`; `-` is standard input
     #[arg(short = 'f', long = "file", value_name = "FILE", required = true)]
     pub(crate) files: Vec<PathBuf>,
 }
