@@ -42,7 +42,7 @@ impl<K: Primary> Controller<K> {
         }
         let object = &*object;
         let reconciler = Reconciler::new(object, &context.settings);
-        let observed = match Box::pin(observe(object, &reconciler, context)).await {
+        let observed = match observe(object, &reconciler, context).await {
             Ok(observed) => observed,
             Err(error) => return Outcome::Error(error.into()),
         };

@@ -84,12 +84,12 @@ impl Setup {
 #[tokio::test(start_paused = true)]
 async fn missing_and_terminating_objects_are_ignored() {
     let setup = Setup::accepting();
-    let outcome = setup.controller.pass(&key()).await;
+    let outcome = Box::pin(setup.controller.pass(&key())).await;
     assert!(matches!(outcome, Outcome::Done), "{outcome:?}");
     setup.inform(service(
         &json!({"deletionTimestamp": "2026-01-01T00:00:00Z"}),
     ));
-    let outcome = setup.controller.pass(&key()).await;
+    let outcome = Box::pin(setup.controller.pass(&key())).await;
     assert!(matches!(outcome, Outcome::Done), "{outcome:?}");
     assert!(setup.methods().is_empty());
 }
@@ -98,15 +98,15 @@ async fn missing_and_terminating_objects_are_ignored() {
 async fn the_next_pass_waits_until_the_informers_have_the_last_writes() {
     let setup = Setup::accepting();
     setup.inform(service(&json!({})));
-    setup.controller.pass(&key()).await;
+    Box::pin(setup.controller.pass(&key())).await;
     assert!(setup.methods().contains(&"PATCH".to_owned()));
 
-    let outcome = setup.controller.pass(&key()).await;
+    let outcome = Box::pin(setup.controller.pass(&key())).await;
     assert!(matches!(outcome, Outcome::Wait { .. }), "{outcome:?}");
     assert!(setup.methods().is_empty());
 
     setup.inform(service(&json!({"resourceVersion": "1000"})));
-    let outcome = setup.controller.pass(&key()).await;
+    let outcome = Box::pin(setup.controller.pass(&key())).await;
     assert!(!matches!(outcome, Outcome::Wait { .. }), "{outcome:?}");
 }
 
@@ -114,7 +114,7 @@ async fn the_next_pass_waits_until_the_informers_have_the_last_writes() {
 async fn an_unavailable_api_server_causes_a_retry_without_an_event() {
     let setup = Setup::new(|_| failure(503, "unavailable"));
     setup.inform(service(&json!({})));
-    let outcome = setup.controller.pass(&key()).await;
+    let outcome = Box::pin(setup.controller.pass(&key())).await;
     assert_eq!(outcome.result(), "error", "{outcome:?}");
     assert!(
         !setup.methods().contains(&"POST".to_owned()),
