@@ -76,7 +76,7 @@ pub struct ReleaseStrategy {
     pub drain: Option<Duration>,
 
     /// Time for which the previous revision keeps running after the drain, so that `undo` does not
-    /// have to start it. Default: 1m, and always 0s with a volume for one writer.
+    /// have to start it. A revision with a volume for one writer is not kept. Default: 1m.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::duration_between("0s", "24h")))]
     pub keep_old: Option<Duration>,

@@ -444,7 +444,7 @@ spec:
                         keepOld:
                           description: |-
                             Time for which the previous revision keeps running after the drain, so that `undo` does not
-                            have to start it. Default: 1m, and always 0s with a volume for one writer.
+                            have to start it. A revision with a volume for one writer is not kept. Default: 1m.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
@@ -3594,7 +3594,7 @@ spec:
                   keepOld:
                     description: |-
                       Time for which the previous revision keeps running after the drain, so that `undo` does not
-                      have to start it. Default: 1m, and always 0s with a volume for one writer.
+                      have to start it. A revision with a volume for one writer is not kept. Default: 1m.
                     maxLength: 32
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
@@ -4551,7 +4551,7 @@ spec:
                         keepOld:
                           description: |-
                             Time for which the previous revision keeps running after the drain, so that `undo` does not
-                            have to start it. Default: 1m, and always 0s with a volume for one writer.
+                            have to start it. A revision with a volume for one writer is not kept. Default: 1m.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
