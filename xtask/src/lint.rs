@@ -8,8 +8,9 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::ensure;
+use lexopt::{Arg, Error, Parser};
 
-use crate::arguments::{self, Help, Verb};
+use crate::arguments::{Help, Verb};
 use crate::cluster::{Layout, packages};
 use crate::progress::Progress;
 use crate::stages::Stages;
@@ -23,16 +24,28 @@ pub(crate) const VERB: Verb = Verb {
     name: "lint",
     about: "Check format, lints, dependencies, crate boundaries, scripts, workflows and chart",
     help: Some(Help {
-        usage: "",
-        arguments: &[],
+        usage: "[--without-clippy]",
+        arguments: &[(
+            "--without-clippy",
+            "For CI, which compiles the tests with clippy",
+        )],
     }),
-    run: |parser| {
-        arguments::none(parser)?;
-        Ok(run()?)
-    },
+    run: |parser| Ok(run(parse(parser)?)?),
 };
 
-fn run() -> anyhow::Result<()> {
+/// Whether to run clippy.
+fn parse(mut parser: Parser) -> Result<bool, Error> {
+    let mut with_clippy = true;
+    while let Some(argument) = parser.next()? {
+        match argument {
+            Arg::Long("without-clippy") => with_clippy = false,
+            other => return Err(other.unexpected()),
+        }
+    }
+    Ok(with_clippy)
+}
+
+fn run(with_clippy: bool) -> anyhow::Result<()> {
     let root = workspace::root();
     let mut stages = Stages::new();
     stages.run("format", || run_cargo(&root, &["fmt", "--all", "--check"]));
@@ -42,12 +55,14 @@ fn run() -> anyhow::Result<()> {
     stages.run("shell scripts", || shell_scripts(&root));
     stages.run("workflows", || workflows(&root));
     stages.run("gofmt", || gofmt(&root));
-    stages.run("clippy", || {
-        let scope = ["clippy", "--locked", "--workspace", "--all-targets"];
-        // A finding in one crate does not hide those in the others.
-        let options = ["--keep-going", "--", "-D", "warnings"];
-        run_cargo(&root, &[scope, options].concat())
-    });
+    if with_clippy {
+        stages.run("clippy", || {
+            let scope = ["clippy", "--locked", "--workspace", "--all-targets"];
+            // A finding in one crate does not hide those in the others.
+            let options = ["--keep-going", "--", "-D", "warnings"];
+            run_cargo(&root, &[scope, options].concat())
+        });
+    }
     stages.finish()
 }
 

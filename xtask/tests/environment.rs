@@ -86,9 +86,29 @@ fn the_last_line_of_a_run_of_more_than_an_hour_says_so() {
 #[test]
 fn each_failed_check_fails_the_run() {
     let checkout = Checkout::with_saved_dependencies("failed");
-    for verb in ["lint", "gen", "test"] {
-        let output = checkout.run_checks(0, &format!(r#"[ "$2" != {verb} ] || exit 7"#));
+    for verb in ["lint", "gen", "test", "build"] {
+        let cargo = format!(r#"[ "$1" != {verb} ] && [ "$2" != {verb} ] || exit 7"#);
+        let output = checkout.run_checks(0, &cargo);
         assert_eq!(output.status.code(), Some(7), "{verb}: {output:?}");
+    }
+}
+
+#[test]
+fn the_compiler_of_the_checks_fails_on_a_finding_of_clippy() {
+    let checkout = Checkout::with_saved_dependencies("clippy");
+    for (body, is_clean) in [("text.is_empty()", true), ("text.len() == 0", false)] {
+        checkout.write(
+            "lib.rs",
+            &format!("pub fn f(text: &str) -> bool {{ {body} }}"),
+        );
+        let output = Command::new(Path::new(env!("CARGO_MANIFEST_DIR")).join("../.ci/clippy"))
+            .args(["rustc", "--crate-type=lib", "--out-dir"])
+            .args([&checkout.0, &checkout.0.join("lib.rs")])
+            .output()
+            .unwrap();
+        assert_eq!(output.status.success(), is_clean, "{output:?}");
+        assert_eq!(checkout.0.join("liblib.rlib").exists(), is_clean);
+        fs::remove_file(checkout.0.join("liblib.rlib")).ok();
     }
 }
 
