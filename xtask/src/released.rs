@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 
 use crate::cargo::Profile;
 use crate::cluster::{self, Layout};
@@ -79,6 +79,7 @@ fn check_out(commit: &str, root: &Path, source: &Path) -> Result<()> {
     let mut unpack = Command::new("tar");
     unpack.arg("-xf").arg(&archive).arg("-C").arg(source);
     command::run(&mut unpack, COPY_LIMIT)?;
+    use_present_profiles(root, source)?;
     // Both versions can use the same layers of Debian packages.
     let bases = source.join("target/images/base");
     if !bases.exists() {
@@ -86,4 +87,22 @@ fn check_out(commit: &str, root: &Path, source: &Path) -> Result<()> {
             .with_context(|| format!("failed to create {}", bases.display()))?;
     }
     Ok(())
+}
+
+/// Gives the released version the compiler settings of this checkout. Those of `02d7708` include debug
+/// information and optimisation, which take much longer and are of no use for the test.
+fn use_present_profiles(root: &Path, source: &Path) -> Result<()> {
+    /// The profiles are the last tables of the manifest.
+    const START: &str = "[profile.dev]";
+    let read = |folder: &Path| fs::read_to_string(folder.join("Cargo.toml"));
+    let (present, released) = (read(root)?, read(source)?);
+    let (Some((_, profiles)), Some((tables, _))) =
+        (present.split_once(START), released.split_once(START))
+    else {
+        bail!("a Cargo.toml has no {START}");
+    };
+    Ok(fs::write(
+        source.join("Cargo.toml"),
+        [tables, START, profiles].concat(),
+    )?)
 }
