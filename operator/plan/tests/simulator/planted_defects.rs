@@ -1,39 +1,39 @@
 //! Deliberate mistakes of the operator. A rule must find each of them.
 
-use std::ops::Range;
-
 use crate::{operator::Defect, parallel, random_faults::run};
 
-/// Seeds of the random runs for each mistake. The first run that finds it is the last one. An
-/// outdated leader rarely meets a newer object. The first seed leads to this case, so that the test
-/// is short. With other seeds it may need some dozens of runs.
-const SEEDS: Range<u64> = 37..137;
+/// Random runs for each mistake. The first run that finds it is the last one.
+const RUNS_MAX: u64 = 100;
 
-/// Each mistake, with a part of the violation that it causes.
-const PLANTED: [(Defect, &str); 9] = [
+/// Each mistake, with the seed of its first run and a part of the violation that it causes. That seed
+/// finds it, so the test is short. After a change of the simulator some mistakes need dozens of runs:
+/// then copy the seeds that the test prints.
+const PLANTED: [(Defect, u64, &str); 9] = [
     (
         Defect::ActsBeforeRecording,
+        37,
         "is written without a recorded release",
     ),
     (
         Defect::DeletesBeforeRecording,
+        37,
         "its deletion is not recorded",
     ),
-    (Defect::UpdatesAnyVersion, "but was planned over"),
-    (Defect::ReportsOverAnyVersion, "the status of"),
-    (Defect::IgnoresNewerWriters, "of its owner and now from"),
-    (Defect::AdoptsForeignObjects, "belongs to another owner"),
-    (Defect::ForgetsCredentials, "password in Secret/"),
-    (Defect::RestartsPods, "restart without a cause"),
-    (Defect::ReportsWithoutChange, "writes without a change"),
+    (Defect::UpdatesAnyVersion, 41, "but was planned over"),
+    (Defect::ReportsOverAnyVersion, 37, "the status of"),
+    (Defect::IgnoresNewerWriters, 88, "of its owner and now from"),
+    (Defect::AdoptsForeignObjects, 43, "belongs to another owner"),
+    (Defect::ForgetsCredentials, 37, "password in Secret/"),
+    (Defect::RestartsPods, 37, "restart without a cause"),
+    (Defect::ReportsWithoutChange, 37, "writes without a change"),
 ];
 
 #[test]
 fn a_rule_finds_every_planted_defect() {
     let count = u64::try_from(PLANTED.len()).unwrap();
     let missed = parallel::try_each(0..count, |index| {
-        let (defect, expected) = PLANTED[usize::try_from(index).unwrap()];
-        let mut seeds = SEEDS;
+        let (defect, first, expected) = PLANTED[usize::try_from(index).unwrap()];
+        let mut seeds = first..first + RUNS_MAX;
         let found = seeds.find(|seed| {
             let violation = run(*seed, Some(defect)).err();
             violation.is_some_and(|violation| violation.message.contains(expected))
