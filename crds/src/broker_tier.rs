@@ -54,9 +54,6 @@ impl BrokerTierSpec {
 /// RabbitMQ with quorum queues.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(extend("x-kubernetes-validations" = [
-    rules::immutable_quantity("storage", RabbitMq::DEFAULT_STORAGE, "broker")
-]))]
 pub struct RabbitMq {
     /// Container image that is compatible with the official one, version 4.1 or newer. Default: the
     /// image that Orlop provides.
@@ -69,10 +66,15 @@ pub struct RabbitMq {
     #[schemars(range(min = 1, max = 1))]
     pub nodes: Option<i32>,
 
-    /// Size of the volume of each node. It cannot be changed. Default: 1Gi.
+    /// Size of the volume of each node. It can grow if the storage class allows it. Default: 1Gi.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::quantity_between("256Mi", "16Ti")))]
     pub storage: Option<Quantity>,
+
+    /// Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
+    pub storage_class_name: Option<String>,
 
     /// CPU and memory of each node. Default: requests of 100m CPU and 512Mi memory, and a limit of
     /// 512Mi memory.
@@ -96,13 +98,6 @@ impl RabbitMq {
     #[must_use]
     pub fn nodes(&self) -> i32 {
         self.nodes.unwrap_or(Self::DEFAULT_NODES)
-    }
-
-    #[must_use]
-    pub fn storage(&self) -> Quantity {
-        self.storage
-            .clone()
-            .unwrap_or_else(|| Quantity::new(Self::DEFAULT_STORAGE))
     }
 }
 
@@ -248,6 +243,9 @@ pub struct EffectiveBroker {
     pub nodes: i32,
     /// Size of the volume of each node.
     pub storage: Quantity,
+    /// Storage class of the volumes, if the spec names one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub storage_class_name: Option<String>,
     /// Whether messages and credentials stay when this object is deleted.
     pub deletion: DeletionPolicy,
 }

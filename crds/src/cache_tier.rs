@@ -120,6 +120,11 @@ pub struct Valkey {
     #[schemars(extend("x-kubernetes-validations" = rules::quantity_between("64Mi", "16Ti")))]
     pub storage: Option<Quantity>,
 
+    /// Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
+    pub storage_class_name: Option<String>,
+
     /// Keys that a node removes when `memory` is full, as in Valkey's `maxmemory-policy`.
     /// `NoEviction` removes none and rejects writes. Default: `VolatileLru` for a new cache that an
     /// API of the same AppPlatform uses, otherwise `NoEviction`.
@@ -155,13 +160,6 @@ impl Valkey {
         self.memory
             .clone()
             .unwrap_or_else(|| Quantity::new(Self::DEFAULT_MEMORY))
-    }
-
-    #[must_use]
-    pub fn storage(&self) -> Quantity {
-        self.storage
-            .clone()
-            .unwrap_or_else(|| Quantity::new(Self::DEFAULT_STORAGE))
     }
 
     #[must_use]
@@ -330,6 +328,9 @@ pub struct EffectiveCache {
     pub memory: Quantity,
     /// Size of the volume of each node.
     pub storage: Quantity,
+    /// Storage class of the volumes, if the spec names one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub storage_class_name: Option<String>,
     /// Keys that a node removes when `memory` is full.
     pub eviction_policy: EvictionPolicy,
     /// Whether one zone may contain half of the primaries or more.

@@ -73,8 +73,7 @@ impl DatabaseTierSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = [
-    rules::immutable("version", "'17'", "database"),
-    rules::immutable_quantity("storage", Postgres::DEFAULT_STORAGE, "database")
+    rules::immutable("version", "'17'", "database")
 ]))]
 pub struct Postgres {
     /// Container image that is compatible with the official one of the same major version. Default:
@@ -87,10 +86,15 @@ pub struct Postgres {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<PostgresVersion>,
 
-    /// Size of the volume. It cannot be changed. Default: 1Gi.
+    /// Size of the volume. It can grow if the storage class allows it. Default: 1Gi.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::quantity_between("256Mi", "64Ti")))]
     pub storage: Option<Quantity>,
+
+    /// Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
+    pub storage_class_name: Option<String>,
 
     /// CPU and memory of the database. The sizes of its buffers follow from the memory limit.
     /// Default: no requests and limits, and buffers for 512Mi memory.
@@ -104,13 +108,6 @@ impl Postgres {
     #[must_use]
     pub fn version(&self) -> PostgresVersion {
         self.version.unwrap_or_default()
-    }
-
-    #[must_use]
-    pub fn storage(&self) -> Quantity {
-        self.storage
-            .clone()
-            .unwrap_or_else(|| Quantity::new(Self::DEFAULT_STORAGE))
     }
 }
 
@@ -167,6 +164,9 @@ pub struct EffectiveDatabase {
     pub version: PostgresVersion,
     /// Size of the volume.
     pub storage: Quantity,
+    /// Storage class of the volumes, if the spec names one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub storage_class_name: Option<String>,
     /// Whether data and credentials stay when this object is deleted.
     pub deletion: DeletionPolicy,
 }

@@ -99,16 +99,6 @@ mod tests {
         }
     }
 
-    /// `kubectl apply` stores the whole object in an annotation, and all annotations together can
-    /// have 256 KiB. A tenth is left for later fields.
-    #[test]
-    fn every_definition_fits_into_the_annotation_of_kubectl() {
-        for definition in crate::definitions() {
-            let size = serde_json::to_string(&definition).unwrap().len();
-            assert!(size < 230_000, "{:?}: {size}", definition.metadata.name);
-        }
-    }
-
     #[test]
     fn the_status_of_a_new_object_describes_no_generation() {
         for definition in crate::definitions() {

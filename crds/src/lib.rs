@@ -16,6 +16,7 @@ pub mod broker_tier;
 pub mod cache_tier;
 pub mod cause;
 pub mod cdn;
+mod compact;
 pub mod condition;
 pub mod database_tier;
 mod definition;
@@ -38,6 +39,7 @@ pub use app_service::{AppService, AppServiceSpec, AppServiceStatus};
 pub use broker_tier::{BrokerTier, BrokerTierSpec, BrokerTierStatus};
 pub use cache_tier::{CacheTier, CacheTierSpec, CacheTierStatus};
 pub use cause::RootCause;
+pub use compact::compact;
 pub use condition::ConditionType;
 pub use database_tier::{DatabaseTier, DatabaseTierSpec, DatabaseTierStatus};
 pub use duration::Duration;
@@ -65,7 +67,8 @@ macro_rules! for_each_kind {
     };
 }
 
-/// The definitions of all kinds, in the order in which they are installed.
+/// The definitions of all kinds, in the order in which they are installed. A cluster gets them in
+/// their [`compact`] form.
 #[must_use]
 pub fn definitions() -> Vec<CustomResourceDefinition> {
     macro_rules! definitions {

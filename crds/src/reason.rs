@@ -262,7 +262,7 @@ impl Reason {
                 "lower `resources.requests`, change `nodeSelector` or `tolerations`, or add nodes"
             }
             Self::DiskFull => {
-                "delete data, or expand the volume claim if its storage class allows it"
+                "delete data, or raise `storage` if the storage class allows expansion"
             }
             Self::MemoryFull => {
                 "raise the memory, store less, or set another `evictionPolicy` for a cache"

@@ -180,8 +180,9 @@ pub(crate) fn application() -> Value {
             ),
             "`uses[].name` must be the name of a database, a cache, a broker, an API or another service of this application",
         ),
-        rule("services", unique_path("services", "apis"), "`routes[].path` must be unique among the routes of the application with the same `host`"),
-        rule("apis", unique_path("apis", "services"), "`routes[].path` must be unique among the routes of the application with the same `host`"),
+        rule("services", no_shared_route("services", "services"), SHARED_ROUTE),
+        rule("services", no_shared_route("services", "apis"), SHARED_ROUTE),
+        rule("apis", no_shared_route("apis", "apis"), SHARED_ROUTE),
         rule(
             "apis",
             format!("!has(self.apis) || self.apis.all(a, {})", has_named("databases", "a.database")),
@@ -310,14 +311,22 @@ fn unique_names() -> String {
     pairs.join(" && ")
 }
 
-/// CEL rule: no other component has a route with the same path and host. It compares the routes of
-/// a component with components instead of single routes, because the API server limits the cost of
-/// a rule.
-fn unique_path(list: &str, other: &str) -> String {
+const SHARED_ROUTE: &str =
+    "`routes[].path` must be unique among the routes of the application with the same `host`";
+
+/// CEL rule: no component of `list` has a route with the same path and host as another component of
+/// `other`. The API server limits the cost of each rule, so there is one for each pair of lists, and
+/// two components of one list are compared only once.
+fn no_shared_route(list: &str, other: &str) -> String {
+    let is_compared = if list == other {
+        "s.name < t.name && "
+    } else {
+        ""
+    };
     format!(
-        "!has(self.{list}) || self.{list}.all(s, !has(s.routes) || s.routes.all(r, \
-         self.{list}.exists_one(t, has(t.routes) && t.routes.exists(q, {SAME_ADDRESS})) && \
-         !(has(self.{other}) && self.{other}.exists(t, has(t.routes) && t.routes.exists(q, {SAME_ADDRESS})))))"
+        "!has(self.{list}) || !has(self.{other}) || !self.{list}.exists(s, has(s.routes) && \
+         self.{other}.exists(t, {is_compared}has(t.routes) && \
+         s.routes.exists(r, t.routes.exists(q, {SAME_ADDRESS}))))"
     )
 }
 
@@ -350,17 +359,6 @@ pub(crate) fn immutable(field: &str, default: &str, object: &str) -> Value {
         "rule": format!(
             "(has(self.{field}) ? self.{field} : {default}) == (has(oldSelf.{field}) ? oldSelf.{field} : {default})"
         ),
-        "message": format!("`{field}` of an existing {object} cannot be changed; create another {object}"),
-    })
-}
-
-/// The same as [`immutable`] for a quantity. `1Gi` equals `1024Mi`.
-pub(crate) fn immutable_quantity(field: &str, default: &str, object: &str) -> Value {
-    let amount = |version: &str| {
-        format!("quantity(has({version}.{field}) ? string({version}.{field}) : '{default}')")
-    };
-    json!({
-        "rule": format!("{}.compareTo({}) == 0", amount("self"), amount("oldSelf")),
         "message": format!("`{field}` of an existing {object} cannot be changed; create another {object}"),
     })
 }

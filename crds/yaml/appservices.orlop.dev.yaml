@@ -666,20 +666,17 @@ spec:
                       maxItems: 64
                       type: array
                     env:
-                      description: "Environment variables. Default: none."
+                      description: "Environment variables. Default: none. Fields: see `appservices.spec.env`."
                       items:
                         properties:
                           configMapKeyRef:
-                            description: Key of a ConfigMap.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -689,10 +686,8 @@ spec:
                             - name
                             type: object
                           fieldRef:
-                            description: Field of the pod.
                             properties:
                               fieldPath:
-                                description: Path, such as `status.podIP`.
                                 maxLength: 400
                                 minLength: 12
                                 pattern: >-
@@ -702,22 +697,18 @@ spec:
                             - fieldPath
                             type: object
                           name:
-                            description: Variable name.
                             maxLength: 128
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           resourceFieldRef:
-                            description: Own request or limit.
                             properties:
                               divisor:
-                                description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                               resource:
-                                description: Without such a limit, the value is the node's amount.
                                 enum:
                                 - limits.cpu
                                 - limits.memory
@@ -728,16 +719,13 @@ spec:
                             - resource
                             type: object
                           secretKeyRef:
-                            description: Key of a Secret.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -747,9 +735,6 @@ spec:
                             - name
                             type: object
                           value:
-                            description: |-
-                              Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
-                              references must be set.
                             maxLength: 32768
                             type: string
                         required:
@@ -978,13 +963,11 @@ spec:
                   readiness:
                     description: |-
                       The replica gets requests only while this probe succeeds. Default: the container accepts
-                      connections on `port`.
+                      connections on `port`. Fields: see `appservices.spec.probes.liveness`.
                     properties:
                       exec:
-                        description: Succeeds with exit code 0.
                         properties:
                           command:
-                            description: Program and arguments, without a shell.
                             items:
                               maxLength: 4096
                               type: string
@@ -995,22 +978,18 @@ spec:
                         - command
                         type: object
                       failureThreshold:
-                        description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                         format: int32
                         maximum: 1000.0
                         minimum: 1.0
                         type: integer
                       httpGet:
-                        description: Succeeds with a status from 200 to 399.
                         properties:
                           path:
-                            description: Path with an optional query.
                             maxLength: 256
                             minLength: 1
                             pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                             type: string
                           port:
-                            description: "Port. Default: `port` of the service."
                             format: int32
                             maximum: 65535.0
                             minimum: 1.0
@@ -1019,29 +998,24 @@ spec:
                         - path
                         type: object
                       initialDelaySeconds:
-                        description: "Delay of the first probe. Default: 0."
                         format: int32
                         maximum: 3600.0
                         minimum: 0.0
                         type: integer
                       periodSeconds:
-                        description: "Time between probes. Default: 2."
                         format: int32
                         maximum: 3600.0
                         minimum: 1.0
                         type: integer
                       tcpSocket:
-                        description: Succeeds with a connection.
                         properties:
                           port:
-                            description: "Port. Default: `port` of the service."
                             format: int32
                             maximum: 65535.0
                             minimum: 1.0
                             type: integer
                         type: object
                       timeoutSeconds:
-                        description: "Time limit. Default: 2."
                         format: int32
                         maximum: 3600.0
                         minimum: 1.0
@@ -1053,13 +1027,11 @@ spec:
                   startup:
                     description: |-
                       Delays the other probes until it has succeeded once. Default: with `liveness`, the same as
-                      `readiness` or else `liveness`.
+                      `readiness` or else `liveness`. Fields: see `appservices.spec.probes.liveness`.
                     properties:
                       exec:
-                        description: Succeeds with exit code 0.
                         properties:
                           command:
-                            description: Program and arguments, without a shell.
                             items:
                               maxLength: 4096
                               type: string
@@ -1070,22 +1042,18 @@ spec:
                         - command
                         type: object
                       failureThreshold:
-                        description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                         format: int32
                         maximum: 1000.0
                         minimum: 1.0
                         type: integer
                       httpGet:
-                        description: Succeeds with a status from 200 to 399.
                         properties:
                           path:
-                            description: Path with an optional query.
                             maxLength: 256
                             minLength: 1
                             pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                             type: string
                           port:
-                            description: "Port. Default: `port` of the service."
                             format: int32
                             maximum: 65535.0
                             minimum: 1.0
@@ -1094,29 +1062,24 @@ spec:
                         - path
                         type: object
                       initialDelaySeconds:
-                        description: "Delay of the first probe. Default: 0."
                         format: int32
                         maximum: 3600.0
                         minimum: 0.0
                         type: integer
                       periodSeconds:
-                        description: "Time between probes. Default: 2."
                         format: int32
                         maximum: 3600.0
                         minimum: 1.0
                         type: integer
                       tcpSocket:
-                        description: Succeeds with a connection.
                         properties:
                           port:
-                            description: "Port. Default: `port` of the service."
                             format: int32
                             maximum: 65535.0
                             minimum: 1.0
                             type: integer
                         type: object
                       timeoutSeconds:
-                        description: "Time limit. Default: 2."
                         format: int32
                         maximum: 3600.0
                         minimum: 1.0
@@ -1462,35 +1425,29 @@ spec:
               resources:
                 description: |-
                   CPU and memory of each replica. Default: none, but an API requests 20m CPU and 48Mi memory
-                  and has a limit of 256Mi memory.
+                  and has a limit of 256Mi memory. Fields: see `appservices.spec.initContainers.resources`.
                 properties:
                   limits:
-                    description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                     properties:
                       cpu:
-                        description: "Cores, such as `500m`. Default: unset."
                         maxLength: 20
                         minimum: 0.0
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                         x-kubernetes-int-or-string: true
                       memory:
-                        description: "Bytes, such as `128Mi`. Default: unset."
                         maxLength: 20
                         minimum: 0.0
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                         x-kubernetes-int-or-string: true
                     type: object
                   requests:
-                    description: "Amounts that the node reserves. Default: `limits`."
                     properties:
                       cpu:
-                        description: "Cores, such as `500m`. Default: unset."
                         maxLength: 20
                         minimum: 0.0
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                         x-kubernetes-int-or-string: true
                       memory:
-                        description: "Bytes, such as `128Mi`. Default: unset."
                         maxLength: 20
                         minimum: 0.0
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -1568,20 +1525,17 @@ spec:
                       maxItems: 64
                       type: array
                     env:
-                      description: "Environment variables. Default: none."
+                      description: "Environment variables. Default: none. Fields: see `appservices.spec.env`."
                       items:
                         properties:
                           configMapKeyRef:
-                            description: Key of a ConfigMap.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -1591,10 +1545,8 @@ spec:
                             - name
                             type: object
                           fieldRef:
-                            description: Field of the pod.
                             properties:
                               fieldPath:
-                                description: Path, such as `status.podIP`.
                                 maxLength: 400
                                 minLength: 12
                                 pattern: >-
@@ -1604,22 +1556,18 @@ spec:
                             - fieldPath
                             type: object
                           name:
-                            description: Variable name.
                             maxLength: 128
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           resourceFieldRef:
-                            description: Own request or limit.
                             properties:
                               divisor:
-                                description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                               resource:
-                                description: Without such a limit, the value is the node's amount.
                                 enum:
                                 - limits.cpu
                                 - limits.memory
@@ -1630,16 +1578,13 @@ spec:
                             - resource
                             type: object
                           secretKeyRef:
-                            description: Key of a Secret.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -1649,9 +1594,6 @@ spec:
                             - name
                             type: object
                           value:
-                            description: |-
-                              Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
-                              references must be set.
                             maxLength: 32768
                             type: string
                         required:
@@ -1786,13 +1728,11 @@ spec:
                           - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
                             rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                         readiness:
-                          description: "The pod is ready only while it succeeds. Default: none."
+                          description: "The pod is ready only while it succeeds. Default: none. Fields: see `appservices.spec.sidecars.probes.liveness`."
                           properties:
                             exec:
-                              description: Succeeds with exit code 0.
                               properties:
                                 command:
-                                  description: Program and arguments, without a shell.
                                   items:
                                     maxLength: 4096
                                     type: string
@@ -1803,22 +1743,18 @@ spec:
                               - command
                               type: object
                             failureThreshold:
-                              description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                               format: int32
                               maximum: 1000.0
                               minimum: 1.0
                               type: integer
                             httpGet:
-                              description: Succeeds with a status from 200 to 399.
                               properties:
                                 path:
-                                  description: Path with an optional query.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                   type: string
                                 port:
-                                  description: Port of the sidecar.
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -1828,22 +1764,18 @@ spec:
                               - port
                               type: object
                             initialDelaySeconds:
-                              description: "Delay of the first probe. Default: 0."
                               format: int32
                               maximum: 3600.0
                               minimum: 0.0
                               type: integer
                             periodSeconds:
-                              description: "Time between probes. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
                               type: integer
                             tcpSocket:
-                              description: Succeeds with a connection.
                               properties:
                                 port:
-                                  description: Port of the sidecar.
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -1852,7 +1784,6 @@ spec:
                               - port
                               type: object
                             timeoutSeconds:
-                              description: "Time limit. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
@@ -1862,13 +1793,11 @@ spec:
                           - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
                             rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                         startup:
-                          description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`."
+                          description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`. Fields: see `appservices.spec.sidecars.probes.liveness`."
                           properties:
                             exec:
-                              description: Succeeds with exit code 0.
                               properties:
                                 command:
-                                  description: Program and arguments, without a shell.
                                   items:
                                     maxLength: 4096
                                     type: string
@@ -1879,22 +1808,18 @@ spec:
                               - command
                               type: object
                             failureThreshold:
-                              description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                               format: int32
                               maximum: 1000.0
                               minimum: 1.0
                               type: integer
                             httpGet:
-                              description: Succeeds with a status from 200 to 399.
                               properties:
                                 path:
-                                  description: Path with an optional query.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                   type: string
                                 port:
-                                  description: Port of the sidecar.
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -1904,22 +1829,18 @@ spec:
                               - port
                               type: object
                             initialDelaySeconds:
-                              description: "Delay of the first probe. Default: 0."
                               format: int32
                               maximum: 3600.0
                               minimum: 0.0
                               type: integer
                             periodSeconds:
-                              description: "Time between probes. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
                               type: integer
                             tcpSocket:
-                              description: Succeeds with a connection.
                               properties:
                                 port:
-                                  description: Port of the sidecar.
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -1928,7 +1849,6 @@ spec:
                               - port
                               type: object
                             timeoutSeconds:
-                              description: "Time limit. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
@@ -1939,35 +1859,29 @@ spec:
                             rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                       type: object
                     resources:
-                      description: "CPU and memory. Default: none."
+                      description: "CPU and memory. Default: none. Fields: see `appservices.spec.initContainers.resources`."
                       properties:
                         limits:
-                          description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                           properties:
                             cpu:
-                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
-                          description: "Amounts that the node reserves. Default: `limits`."
                           properties:
                             cpu:
-                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$

@@ -205,7 +205,7 @@ spec:
                     - message: "`requests.memory` must be less than or equal to `limits.memory`"
                       rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                   storage:
-                    description: "Size of the volume of each node. It cannot be changed. Default: 1Gi."
+                    description: "Size of the volume of each node. It can grow if the storage class allows it. Default: 1Gi."
                     maxLength: 20
                     minimum: 0.0
                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -215,10 +215,13 @@ spec:
                       rule: >-
                         quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                         quantity(string(self)).compareTo(quantity('16Ti')) <= 0
+                  storageClassName:
+                    description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
+                    maxLength: 253
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
                 type: object
-                x-kubernetes-validations:
-                - message: "`storage` of an existing broker cannot be changed; create another broker"
-                  rule: "quantity(has(self.storage) ? string(self.storage) : '1Gi').compareTo(quantity(has(oldSelf.storage) ? string(oldSelf.storage) : '1Gi')) == 0"
               tolerations:
                 description: "Tolerated taints. Default: none."
                 items:
@@ -450,6 +453,9 @@ spec:
                     minimum: 0.0
                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                     x-kubernetes-int-or-string: true
+                  storageClassName:
+                    description: Storage class of the volumes, if the spec names one.
+                    type: string
                 required:
                 - deletion
                 - image

@@ -318,35 +318,29 @@ spec:
                     description: |-
                       CPU and memory of each node. The memory limit should be at least 2 times `memory`. Default:
                       requests of 50m CPU and of `memory` plus 64Mi, and a memory limit of more than 2 times
-                      `memory`.
+                      `memory`. Fields: see `cachetiers.spec.proxy.resources`.
                     properties:
                       limits:
-                        description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                         properties:
                           cpu:
-                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
-                        description: "Amounts that the node reserves. Default: `limits`."
                         properties:
                           cpu:
-                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -379,6 +373,12 @@ spec:
                       rule: >-
                         quantity(string(self)).compareTo(quantity('64Mi')) >= 0 &&
                         quantity(string(self)).compareTo(quantity('16Ti')) <= 0
+                  storageClassName:
+                    description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
+                    maxLength: 253
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
                 type: object
               zoneMajority:
                 description: |-
@@ -578,6 +578,9 @@ spec:
                     minimum: 0.0
                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                     x-kubernetes-int-or-string: true
+                  storageClassName:
+                    description: Storage class of the volumes, if the spec names one.
+                    type: string
                   zoneMajority:
                     description: Whether one zone may contain half of the primaries or more.
                     enum:

@@ -290,20 +290,17 @@ spec:
                       maxItems: 64
                       type: array
                     env:
-                      description: "Environment variables. Default: none."
+                      description: "Environment variables. Default: none. Fields: see `workerpools.spec.env`."
                       items:
                         properties:
                           configMapKeyRef:
-                            description: Key of a ConfigMap.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -313,10 +310,8 @@ spec:
                             - name
                             type: object
                           fieldRef:
-                            description: Field of the pod.
                             properties:
                               fieldPath:
-                                description: Path, such as `status.podIP`.
                                 maxLength: 400
                                 minLength: 12
                                 pattern: >-
@@ -326,22 +321,18 @@ spec:
                             - fieldPath
                             type: object
                           name:
-                            description: Variable name.
                             maxLength: 128
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           resourceFieldRef:
-                            description: Own request or limit.
                             properties:
                               divisor:
-                                description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                               resource:
-                                description: Without such a limit, the value is the node's amount.
                                 enum:
                                 - limits.cpu
                                 - limits.memory
@@ -352,16 +343,13 @@ spec:
                             - resource
                             type: object
                           secretKeyRef:
-                            description: Key of a Secret.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -371,9 +359,6 @@ spec:
                             - name
                             type: object
                           value:
-                            description: |-
-                              Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
-                              references must be set.
                             maxLength: 32768
                             type: string
                         required:
@@ -564,35 +549,29 @@ spec:
               resources:
                 description: |-
                   CPU and memory of each worker. Default: requests of 10m CPU and 24Mi memory, and a limit of
-                  128Mi memory.
+                  128Mi memory. Fields: see `workerpools.spec.initContainers.resources`.
                 properties:
                   limits:
-                    description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                     properties:
                       cpu:
-                        description: "Cores, such as `500m`. Default: unset."
                         maxLength: 20
                         minimum: 0.0
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                         x-kubernetes-int-or-string: true
                       memory:
-                        description: "Bytes, such as `128Mi`. Default: unset."
                         maxLength: 20
                         minimum: 0.0
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                         x-kubernetes-int-or-string: true
                     type: object
                   requests:
-                    description: "Amounts that the node reserves. Default: `limits`."
                     properties:
                       cpu:
-                        description: "Cores, such as `500m`. Default: unset."
                         maxLength: 20
                         minimum: 0.0
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                         x-kubernetes-int-or-string: true
                       memory:
-                        description: "Bytes, such as `128Mi`. Default: unset."
                         maxLength: 20
                         minimum: 0.0
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -678,20 +657,17 @@ spec:
                       maxItems: 64
                       type: array
                     env:
-                      description: "Environment variables. Default: none."
+                      description: "Environment variables. Default: none. Fields: see `workerpools.spec.env`."
                       items:
                         properties:
                           configMapKeyRef:
-                            description: Key of a ConfigMap.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -701,10 +677,8 @@ spec:
                             - name
                             type: object
                           fieldRef:
-                            description: Field of the pod.
                             properties:
                               fieldPath:
-                                description: Path, such as `status.podIP`.
                                 maxLength: 400
                                 minLength: 12
                                 pattern: >-
@@ -714,22 +688,18 @@ spec:
                             - fieldPath
                             type: object
                           name:
-                            description: Variable name.
                             maxLength: 128
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           resourceFieldRef:
-                            description: Own request or limit.
                             properties:
                               divisor:
-                                description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                               resource:
-                                description: Without such a limit, the value is the node's amount.
                                 enum:
                                 - limits.cpu
                                 - limits.memory
@@ -740,16 +710,13 @@ spec:
                             - resource
                             type: object
                           secretKeyRef:
-                            description: Key of a Secret.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -759,9 +726,6 @@ spec:
                             - name
                             type: object
                           value:
-                            description: |-
-                              Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
-                              references must be set.
                             maxLength: 32768
                             type: string
                         required:
@@ -896,13 +860,11 @@ spec:
                           - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
                             rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                         readiness:
-                          description: "The pod is ready only while it succeeds. Default: none."
+                          description: "The pod is ready only while it succeeds. Default: none. Fields: see `workerpools.spec.sidecars.probes.liveness`."
                           properties:
                             exec:
-                              description: Succeeds with exit code 0.
                               properties:
                                 command:
-                                  description: Program and arguments, without a shell.
                                   items:
                                     maxLength: 4096
                                     type: string
@@ -913,22 +875,18 @@ spec:
                               - command
                               type: object
                             failureThreshold:
-                              description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                               format: int32
                               maximum: 1000.0
                               minimum: 1.0
                               type: integer
                             httpGet:
-                              description: Succeeds with a status from 200 to 399.
                               properties:
                                 path:
-                                  description: Path with an optional query.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                   type: string
                                 port:
-                                  description: Port of the sidecar.
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -938,22 +896,18 @@ spec:
                               - port
                               type: object
                             initialDelaySeconds:
-                              description: "Delay of the first probe. Default: 0."
                               format: int32
                               maximum: 3600.0
                               minimum: 0.0
                               type: integer
                             periodSeconds:
-                              description: "Time between probes. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
                               type: integer
                             tcpSocket:
-                              description: Succeeds with a connection.
                               properties:
                                 port:
-                                  description: Port of the sidecar.
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -962,7 +916,6 @@ spec:
                               - port
                               type: object
                             timeoutSeconds:
-                              description: "Time limit. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
@@ -972,13 +925,11 @@ spec:
                           - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
                             rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                         startup:
-                          description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`."
+                          description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`. Fields: see `workerpools.spec.sidecars.probes.liveness`."
                           properties:
                             exec:
-                              description: Succeeds with exit code 0.
                               properties:
                                 command:
-                                  description: Program and arguments, without a shell.
                                   items:
                                     maxLength: 4096
                                     type: string
@@ -989,22 +940,18 @@ spec:
                               - command
                               type: object
                             failureThreshold:
-                              description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                               format: int32
                               maximum: 1000.0
                               minimum: 1.0
                               type: integer
                             httpGet:
-                              description: Succeeds with a status from 200 to 399.
                               properties:
                                 path:
-                                  description: Path with an optional query.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                   type: string
                                 port:
-                                  description: Port of the sidecar.
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -1014,22 +961,18 @@ spec:
                               - port
                               type: object
                             initialDelaySeconds:
-                              description: "Delay of the first probe. Default: 0."
                               format: int32
                               maximum: 3600.0
                               minimum: 0.0
                               type: integer
                             periodSeconds:
-                              description: "Time between probes. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
                               type: integer
                             tcpSocket:
-                              description: Succeeds with a connection.
                               properties:
                                 port:
-                                  description: Port of the sidecar.
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -1038,7 +981,6 @@ spec:
                               - port
                               type: object
                             timeoutSeconds:
-                              description: "Time limit. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
@@ -1049,35 +991,29 @@ spec:
                             rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                       type: object
                     resources:
-                      description: "CPU and memory. Default: none."
+                      description: "CPU and memory. Default: none. Fields: see `workerpools.spec.initContainers.resources`."
                       properties:
                         limits:
-                          description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                           properties:
                             cpu:
-                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
-                          description: "Amounts that the node reserves. Default: `limits`."
                           properties:
                             cpu:
-                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$

@@ -44,7 +44,7 @@ rules:
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, create, patch, delete]
-# Creates the volumes of services and workers, and expands those of caches. The operator never deletes them.
+# Creates the volumes of services and workers, and expands those of data services. The operator never deletes them.
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get, create, patch]

@@ -31,7 +31,7 @@ use crate::{
     key::ObjectKey,
     kinds::Primary,
     metrics::{ControllerLabel, Metrics, ResultLabels},
-    pollers::Pollers,
+    protocols::Pollers,
     queue::Queue,
     rate_limit::RateLimit,
 };

@@ -4,13 +4,12 @@
 //!    the [queues](queue).
 //! 2. A [controller] for each kind takes an object from its queue, [observes](observe) what the
 //!    plan needs, [applies](apply) the planned writes and [reports](report) the status.
-//! 3. [Pollers](pollers) read the state of data services in the background.
+//! 3. [Pollers](pollers) read the state of data services in the background, over their
+//!    [protocols].
 
-mod action;
 mod api_error;
 mod apply;
 mod args;
-mod checks;
 mod client;
 mod controller;
 mod error_chain;
@@ -28,14 +27,12 @@ mod metrics;
 mod observe;
 mod operator;
 mod pollers;
+mod protocols;
 mod queue;
-mod rabbitmq;
 mod rate_limit;
 mod release_metrics;
 mod report;
 mod statistics;
-mod valkey;
-mod workers;
 
 pub use args::Args;
 pub use operator::Operator;

@@ -61,7 +61,7 @@ impl Operator {
         };
         let context = Context::new(client.clone(), settings, metrics, identity.clone());
         let health = Health::default();
-        let statistics = Statistics::default();
+        let statistics = Statistics::new();
         let registry = registry(&context, &statistics);
         let server = Server::bind(http_address, health.clone(), registry).await?;
         let election = (!no_leader_election)

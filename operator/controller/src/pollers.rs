@@ -7,168 +7,38 @@
 
 use std::{
     collections::{BTreeSet, HashMap, hash_map::Entry},
-    fmt::Debug,
-    hash::Hash,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
 use jiff::Timestamp;
-use orlop_plan::{
-    Answer, ChecksSource, RabbitMqSource, ReadFailure, Snapshot, Snapshots, Sources, ValkeySource,
-    WorkersSource, broker, cache, check::CheckResults, worker,
-};
+use orlop_plan::{Answer, ReadFailure, Snapshot, Source};
 use tokio::{
     sync::Notify,
     task::AbortHandle,
     time::{sleep, timeout},
 };
 
-use crate::{checks, informers::Queues, key::Reader, rabbitmq, valkey, workers};
+use crate::{informers::Queues, key::Reader};
 
-/// A source that is polled.
-pub(crate) trait Poll: Clone + Debug + Eq + Hash + Send + Sync + 'static {
-    type State: Clone + Debug + PartialEq + Send + Sync + 'static;
-
+/// How a source is polled.
+pub(crate) trait Poll: Source {
     /// Pause between two polls.
     const INTERVAL: Duration;
     const TIMEOUT: Duration;
     /// Whether a reader that changes to another source keeps the snapshot of the old one.
     const KEEPS_SNAPSHOT: bool = false;
 
-    /// `last`: state of the last successful poll.
+    /// `last`: reading of the last successful poll.
     fn read(
         &self,
-        last: Option<Self::State>,
-    ) -> impl Future<Output = Result<Self::State, ReadFailure>> + Send;
-}
-
-/// The pollers of all types of sources.
-#[derive(Debug)]
-pub(crate) struct Pollers {
-    rabbitmq: PollersOf<RabbitMqSource>,
-    valkey: PollersOf<ValkeySource>,
-    workers: PollersOf<WorkersSource>,
-    checks: PollersOf<ChecksSource>,
-}
-
-impl Pollers {
-    pub(crate) fn new(queues: &Arc<Queues>) -> Self {
-        Self {
-            rabbitmq: PollersOf::new(queues),
-            valkey: PollersOf::new(queues),
-            workers: PollersOf::new(queues),
-            checks: PollersOf::new(queues),
-        }
-    }
-
-    /// Polls these sources for the reader from now on. Returns their last snapshots.
-    pub(crate) fn snapshots(&self, reader: &Reader, sources: Sources) -> Snapshots {
-        let Sources {
-            rabbitmq,
-            valkey,
-            workers,
-            checks,
-        } = sources;
-        Snapshots {
-            rabbitmq: self.rabbitmq.snapshot(reader, rabbitmq),
-            valkey: self.valkey.snapshot(reader, valkey),
-            workers: self.workers.snapshot(reader, workers),
-            checks: self.checks.snapshot(reader, checks),
-        }
-    }
-
-    /// The nodes and the credentials that the last pass of a cache has named.
-    pub(crate) fn valkey_source(&self, reader: &Reader) -> Option<ValkeySource> {
-        self.valkey.0.state().sources.get(reader).cloned()
-    }
-
-    /// Removes a reader that is deleted.
-    pub(crate) fn forget(&self, reader: &Reader) {
-        self.snapshots(reader, Sources::default());
-    }
-
-    /// Polls the sources of the reader immediately.
-    pub(crate) fn poll_now(&self, reader: &Reader) {
-        self.rabbitmq.poll_now(reader);
-        self.valkey.poll_now(reader);
-        self.workers.poll_now(reader);
-        self.checks.poll_now(reader);
-    }
-
-    /// Whether a poll of each source of the reader has started after this time and ended.
-    pub(crate) fn have_polled_since(&self, reader: &Reader, time: Timestamp) -> bool {
-        self.rabbitmq.has_polled_since(reader, time)
-            && self.valkey.has_polled_since(reader, time)
-            && self.workers.has_polled_since(reader, time)
-            && self.checks.has_polled_since(reader, time)
-    }
-}
-
-impl Poll for RabbitMqSource {
-    type State = broker::BrokerReading;
-
-    /// The scaler and the statistics of the broker have the same interval.
-    const INTERVAL: Duration = Duration::from_secs(1);
-    const TIMEOUT: Duration = Duration::from_secs(3);
-
-    async fn read(&self, last: Option<Self::State>) -> Result<Self::State, ReadFailure> {
-        let mut reading = rabbitmq::read(self).await?;
-        if let Some(last) = last {
-            reading.history = last.history;
-        }
-        reading.history.push(Timestamp::now(), &reading.queues);
-        Ok(reading)
-    }
-}
-
-impl Poll for ValkeySource {
-    type State = cache::CacheReading;
-
-    /// A Valkey cluster needs longer to detect a lost node.
-    const INTERVAL: Duration = Duration::from_secs(1);
-    const TIMEOUT: Duration = Duration::from_secs(3);
-
-    async fn read(&self, _last: Option<Self::State>) -> Result<Self::State, ReadFailure> {
-        Ok(valkey::read(self).await)
-    }
-}
-
-impl Poll for WorkersSource {
-    type State = worker::WorkerReading;
-
-    const INTERVAL: Duration = Duration::from_secs(2);
-    const TIMEOUT: Duration = Duration::from_secs(3);
-    /// The source changes with the pods, but the duration of jobs stays known.
-    const KEEPS_SNAPSHOT: bool = true;
-
-    async fn read(&self, last: Option<Self::State>) -> Result<Self::State, ReadFailure> {
-        let turn = Timestamp::now().as_second() / Self::INTERVAL.as_secs().cast_signed();
-        let reading = workers::read(self, turn.unsigned_abs()).await;
-        Ok(reading.following(last.as_ref(), Timestamp::now(), |pod| self.has(pod)))
-    }
-}
-
-impl Poll for ChecksSource {
-    type State = CheckResults;
-
-    /// A release waits for the first results.
-    const INTERVAL: Duration = Duration::from_millis(250);
-    /// Longer than the timeout of a single check.
-    const TIMEOUT: Duration = Duration::from_secs(5);
-    /// Results stay known when the release adds another check.
-    const KEEPS_SNAPSHOT: bool = true;
-
-    async fn read(&self, last: Option<Self::State>) -> Result<Self::State, ReadFailure> {
-        let last = last.unwrap_or_default();
-        let results = checks::run(self, &last).await;
-        Ok(results.following(Some(&last)))
-    }
+        last: Option<Self::Reading>,
+    ) -> impl Future<Output = Result<Self::Reading, ReadFailure>> + Send;
 }
 
 /// The pollers of one type of source.
 #[derive(Debug)]
-struct PollersOf<S: Poll>(Arc<Shared<S>>);
+pub(crate) struct PollersOf<S: Poll>(Arc<Shared<S>>);
 
 #[derive(Debug)]
 struct Shared<S: Poll> {
@@ -180,7 +50,7 @@ struct Shared<S: Poll> {
 struct State<S: Poll> {
     /// The source of each reader.
     sources: HashMap<Reader, S>,
-    pollers: HashMap<S, Poller<S::State>>,
+    pollers: HashMap<S, Poller<S::Reading>>,
 }
 
 #[derive(Debug)]
@@ -200,7 +70,7 @@ impl<T> Drop for Poller<T> {
 }
 
 impl<S: Poll> PollersOf<S> {
-    fn new(queues: &Arc<Queues>) -> Self {
+    pub(crate) fn new(queues: &Arc<Queues>) -> Self {
         let state = State {
             sources: HashMap::new(),
             pollers: HashMap::new(),
@@ -211,7 +81,11 @@ impl<S: Poll> PollersOf<S> {
         }))
     }
 
-    fn snapshot(&self, reader: &Reader, source: Option<S>) -> Option<Snapshot<S::State>> {
+    pub(crate) fn snapshot(
+        &self,
+        reader: &Reader,
+        source: Option<S>,
+    ) -> Option<Snapshot<S::Reading>> {
         let mut state = self.0.state();
         let mut kept = None;
         if state.sources.get(reader) != source.as_ref() {
@@ -232,7 +106,12 @@ impl<S: Poll> PollersOf<S> {
         poller.snapshot.clone()
     }
 
-    fn start(&self, source: S, snapshot: Option<Snapshot<S::State>>) -> Poller<S::State> {
+    /// The source that the last pass of the reader has named.
+    pub(crate) fn source(&self, reader: &Reader) -> Option<S> {
+        self.0.state().sources.get(reader).cloned()
+    }
+
+    fn start(&self, source: S, snapshot: Option<Snapshot<S::Reading>>) -> Poller<S::Reading> {
         let poll_now = Arc::new(Notify::new());
         let task = tokio::spawn(run(Arc::clone(&self.0), source, Arc::clone(&poll_now)));
         Poller {
@@ -244,13 +123,13 @@ impl<S: Poll> PollersOf<S> {
         }
     }
 
-    fn poll_now(&self, reader: &Reader) {
+    pub(crate) fn poll_now(&self, reader: &Reader) {
         if let Some(poller) = self.0.state().poller(reader) {
             poller.poll_now.notify_one();
         }
     }
 
-    fn has_polled_since(&self, reader: &Reader, time: Timestamp) -> bool {
+    pub(crate) fn has_polled_since(&self, reader: &Reader, time: Timestamp) -> bool {
         let state = self.0.state();
         let poller = state.poller(reader);
         poller.is_none_or(|poller| poller.polled.is_some_and(|polled| polled >= time))
@@ -263,14 +142,14 @@ impl<S: Poll> Shared<S> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn last(&self, source: &S) -> Option<S::State> {
+    fn last(&self, source: &S) -> Option<S::Reading> {
         let state = self.state();
         let snapshot = state.pollers.get(source)?.snapshot.as_ref()?;
         Some(snapshot.answer.as_ref()?.value.clone())
     }
 
     /// Stores the result of a poll. A change wakes the readers.
-    fn store(&self, source: &S, started: Timestamp, result: Result<S::State, ReadFailure>) {
+    fn store(&self, source: &S, started: Timestamp, result: Result<S::Reading, ReadFailure>) {
         let mut state = self.state();
         // The last reader may be gone.
         let Some(poller) = state.pollers.get_mut(source) else {
@@ -302,7 +181,7 @@ impl<S: Poll> Shared<S> {
 }
 
 impl<S: Poll> State<S> {
-    fn poller(&self, reader: &Reader) -> Option<&Poller<S::State>> {
+    fn poller(&self, reader: &Reader) -> Option<&Poller<S::Reading>> {
         self.pollers.get(self.sources.get(reader)?)
     }
 

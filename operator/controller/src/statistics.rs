@@ -1,11 +1,8 @@
-//! Metrics of PostgreSQL and Valkey. Neither has an endpoint for Prometheus, and an exporter in their
-//! pods would restart them.
+//! Metrics of data services without an endpoint for Prometheus, such as PostgreSQL and Valkey. An
+//! exporter in their pods would restart them.
 //!
 //! The leader reads them in the background, and only while its metrics are scraped. No decision
 //! depends on them.
-
-mod postgres;
-mod valkey;
 
 use std::{
     fmt,
@@ -13,7 +10,11 @@ use std::{
     time::Duration,
 };
 
-use futures::{StreamExt as _, stream};
+use futures::{
+    StreamExt as _,
+    future::{BoxFuture, join_all},
+    stream,
+};
 use prometheus_client::{
     collector::Collector,
     encoding::{DescriptorEncoder, NoLabelSet},
@@ -21,7 +22,7 @@ use prometheus_client::{
 };
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 
-use crate::{controller::Context, gauges::Labels};
+use crate::{controller::Context, gauges::Labels, protocols};
 
 /// Shorter than the usual intervals of Prometheus.
 const INTERVAL: Duration = Duration::from_secs(10);
@@ -32,14 +33,26 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 /// Servers that are read at the same time.
 const AT_ONCE: usize = 16;
 
+/// All servers of one type.
+pub(crate) trait Servers: fmt::Debug + Send + Sync {
+    /// The word after `orlop_` in the names of the metrics, and the metrics.
+    fn metrics(&self) -> (&'static str, &'static [Metric]);
+
+    /// One read for each server.
+    fn reads<'a>(&'a self, context: &'a Context) -> Vec<Read<'a>>;
+}
+
+/// The labels of a server, and a future with one value for each metric.
+pub(crate) type Read<'a> = (Labels, BoxFuture<'a, anyhow::Result<Vec<f64>>>);
+
 /// One metric of a type of server.
-struct Metric {
+pub(crate) struct Metric {
     /// Without `_total`.
     name: &'static str,
     help: &'static str,
     is_counter: bool,
     /// Field of `INFO`, or expression of SQL.
-    source: &'static str,
+    pub(crate) source: &'static str,
 }
 
 /// The result of reading one server.
@@ -50,45 +63,53 @@ struct Reading {
     values: Option<Vec<f64>>,
 }
 
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Statistics(Arc<Mutex<State>>);
+#[derive(Clone, Debug)]
+pub(crate) struct Statistics {
+    servers: Arc<[Box<dyn Servers>]>,
+    state: Arc<Mutex<State>>,
+}
 
 #[derive(Debug, Default)]
 struct State {
     scraped: Option<Instant>,
-    databases: Vec<Reading>,
-    caches: Vec<Reading>,
+    /// The readings of each type of server, in the order of the types. Empty while nobody scrapes.
+    readings: Vec<Vec<Reading>>,
 }
 
 impl Statistics {
+    pub(crate) fn new() -> Self {
+        Self {
+            servers: protocols::servers().into(),
+            state: Arc::default(),
+        }
+    }
+
     /// Reads the servers until the future is dropped.
     pub(crate) async fn run(&self, context: &Context) {
-        let passwords = postgres::Passwords::default();
         let mut ticks = interval(INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             ticks.tick().await;
             let scraped = self.state().scraped;
-            let (databases, caches) = if scraped.is_some_and(|it| it.elapsed() < WANTED_FOR) {
-                tokio::join!(postgres::read(context, &passwords), valkey::read(context))
-            } else {
-                Default::default()
-            };
-            let mut state = self.state();
-            (state.databases, state.caches) = (databases, caches);
+            let mut reads = Vec::new();
+            if scraped.is_some_and(|it| it.elapsed() < WANTED_FOR) {
+                for servers in self.servers.iter() {
+                    reads.push(read_all(servers.reads(context)));
+                }
+            }
+            let readings = join_all(reads).await;
+            self.state().readings = readings;
         }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
         // A panic cannot leave a partial change, so a poisoned lock is safe.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// Runs the reads of servers with a time limit for each.
-async fn read_all<F: Future<Output = anyhow::Result<Vec<f64>>>>(
-    reads: Vec<(Labels, F)>,
-) -> Vec<Reading> {
+async fn read_all(reads: Vec<Read<'_>>) -> Vec<Reading> {
     let mut readings = Vec::new();
     for (labels, read) in reads {
         readings.push(async move {
@@ -110,9 +131,12 @@ impl Collector for Statistics {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> fmt::Result {
         let mut state = self.state();
         state.scraped = Some(Instant::now());
-        let (databases, caches) = (&state.databases, &state.caches);
-        encode(&mut encoder, "postgres", &postgres::METRICS, databases)?;
-        encode(&mut encoder, "valkey", &valkey::METRICS, caches)
+        for (index, servers) in self.servers.iter().enumerate() {
+            let (server, metrics) = servers.metrics();
+            let readings = state.readings.get(index).map_or(&[][..], Vec::as_slice);
+            encode(&mut encoder, server, metrics, readings)?;
+        }
+        Ok(())
     }
 }
 
@@ -150,14 +174,18 @@ fn encode(
     Ok(())
 }
 
-const fn counter(name: &'static str, help: &'static str, source: &'static str) -> Metric {
+pub(crate) const fn counter(
+    name: &'static str,
+    help: &'static str,
+    source: &'static str,
+) -> Metric {
     Metric {
         is_counter: true,
         ..gauge(name, help, source)
     }
 }
 
-const fn gauge(name: &'static str, help: &'static str, source: &'static str) -> Metric {
+pub(crate) const fn gauge(name: &'static str, help: &'static str, source: &'static str) -> Metric {
     Metric {
         name,
         help,
@@ -176,13 +204,15 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_server_that_hangs_is_down_and_has_no_other_metric() {
         let labels = |name: &str| vec![("name", name.to_owned())];
-        let answer = future::ok(vec![7.0; postgres::METRICS.len()]).boxed();
+        let statistics = Statistics::new();
+        let (_, of_postgres) = statistics.servers[0].metrics();
+        let answer = future::ok(vec![7.0; of_postgres.len()]).boxed();
         let reads = vec![
             (labels("hangs"), future::pending().boxed()),
             (labels("answers"), answer),
         ];
-        let statistics = Statistics::default();
-        statistics.state().databases = read_all(reads).await;
+        let readings = read_all(reads).await;
+        statistics.state().readings = vec![readings];
         let mut registry = Registry::default();
         registry.register_collector(Box::new(statistics.clone()));
         let mut metrics = String::new();

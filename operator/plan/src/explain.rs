@@ -20,7 +20,7 @@ use orlop_crds::{ConditionType, Reason, release::ReleaseRecord};
 pub use self::sentences::{Declared, Undo, Users};
 use crate::{
     Kind, Object, ObjectName, Owner,
-    kube::{diagnosis, labels, owners::Ownership},
+    kube::{diagnosis, labels, metadata::label, owners::Ownership},
 };
 
 /// Time after which waiting is no longer the only advice. It is the default deadline of a release.
@@ -302,8 +302,4 @@ fn command(verb: &str, object: &Object) -> String {
 
 fn namespace(object: &Object) -> &str {
     object.metadata().namespace.as_deref().unwrap_or_default()
-}
-
-fn label<'a>(metadata: &'a ObjectMeta, name: &str) -> Option<&'a str> {
-    metadata.labels.as_ref()?.get(name).map(String::as_str)
 }

@@ -20,18 +20,30 @@ pub mod explain;
 mod kinds;
 mod kube;
 mod program;
+mod protocols;
 mod release;
 
 pub use self::{
     engine::{
-        Action, Adoption, Answer, ConditionUpdate, Entropy, Failure, Invalid, Notice, NoticeLevel,
-        Observed, Password, Plan, ProbeFailure, ProbeKill, RabbitMqSource, ReadFailure, Readiness,
-        Reconcile, Reconciler, Refusal, Report, Snapshot, Snapshots, Sources, ValkeyNode,
-        ValkeySource, ValkeyTask, WorkersSource, Write, Writes, adds_owner_reference,
+        Adoption, Answer, ConditionUpdate, Entropy, Failure, Invalid, Notice, NoticeLevel,
+        Observed, Password, Plan, ProbeFailure, ProbeKill, ReadFailure, Readiness, Reconcile,
+        Reconciler, Refusal, Report, Snapshot, Source, Write, Writes, adds_owner_reference,
         admitted_changes, diff::fingerprint,
     },
-    kinds::{broker, cache, database::DatabaseLogin, worker},
+    kinds::{
+        broker::{
+            self,
+            protocol::{RabbitMqSource, RabbitMqTask},
+        },
+        cache::{
+            self,
+            protocol::{ValkeyNode, ValkeySource, ValkeyTask},
+        },
+        database::DatabaseLogin,
+        worker::{self, protocol::WorkersSource},
+    },
     kube::{Kind, Object, ObjectName, Owner, labels, owners},
+    protocols::{Action, Snapshots, Sources},
     release::{
         check::{self, CheckRequest, ChecksSource},
         revision::revision_fields,

@@ -178,8 +178,8 @@ fn analyse(schema: &CompiledSchema, field: &str) {
     );
     for rule in schema.validations.iter().flatten() {
         // The other warnings are inaccurate: they treat loop variables as unknown, and count nested
-        // lists by the bound of the outermost one. The live tests install the definitions and send
-        // the largest manifest, for which the API server checks scope and cost.
+        // lists by the bound of the outermost one. e2e/cluster/rulecost checks scope and cost with
+        // the code of the API server.
         let warnings: Vec<_> = analyze_rule(&rule.rule.rule, schema, ScopeContext::CrdValidation)
             .into_iter()
             .filter(|warning| warning.kind == WarningKind::MissingBounds)
@@ -221,7 +221,7 @@ fn immutable_fields_cannot_change_and_count_as_their_default_if_missing() {
             "BrokerTier",
             json!({"rabbitmq": {"storage": "1Gi"}}),
             json!({"rabbitmq": {"storage": "2Gi"}}),
-            true,
+            false,
         ),
         (
             "DatabaseTier",
@@ -233,7 +233,7 @@ fn immutable_fields_cannot_change_and_count_as_their_default_if_missing() {
             "DatabaseTier",
             json!({"postgres": {}}),
             json!({"postgres": {"storage": "2Gi"}}),
-            true,
+            false,
         ),
         (
             "DatabaseTier",

@@ -18,13 +18,13 @@ pub(crate) const VARIANTS: &[&str] = &[
     "stories::cache::deleted_objects_",
     // plan/tests/kinds/database.rs and stories/broker.rs
     "stories::database::a_database_that_is_created_again_",
+    // plan/tests/kinds/volumes.rs
+    "stories::database::a_wrong_storage_class_",
     // plan/tests/cache/resizing.rs and runtime-services/cache/tests/servers
     "stories::cache_changes::a_cache_gets_replicas_",
     // plan/tests/kinds/{broker,cache_tier}.rs, plan/src/kube/diagnosis/tests.rs and
-    // runtime-services/api/tests/rest/migrations.rs
-    "stories::causes::a_broker_whose_disk_",
-    "stories::causes::a_quota_that_forbids_",
-    "stories::causes::an_api_whose_tables_",
+    // runtime-services/api/tests/rest/migrations.rs; alone/causes.rs has the causes of a service.
+    "stories::causes::",
     // plan/tests/simulator/data_services.rs
     "stories::deletion::",
     "stories::operation::objects_of_a_deleted_owner_",
@@ -33,7 +33,7 @@ pub(crate) const VARIANTS: &[&str] = &[
     // operator/schema/src/corpus/tests.rs
     "stories::manifests::",
     // plan/tests/simulator/scenarios.rs
-    "stories::name_conflicts::a_foreign_appservice_",
+    "stories::name_conflicts::",
     "stories::releases::checks::a_revision_that_fails_a_check_before_",
     "stories::releases::quota::",
     // plan/src/kube/quota/tests.rs
@@ -48,6 +48,12 @@ pub(crate) const VARIANTS: &[&str] = &[
     "stories::releases::resizing::",
     // plan/tests/simulator
     "stories::releases::jobs::a_failed_check_job_",
+    // plan/tests/simulator/{autoscaling,isolation,taken_back,volumes,handover}.rs
+    "stories::releases::autoscaling::",
+    "stories::releases::isolation::",
+    "stories::releases::taken_back::",
+    "stories::releases::volumes::",
+    "stories::pruning::a_renamed_service_",
     // plan/tests/worker_pool/release.rs
     "stories::releases::workers::",
 ];

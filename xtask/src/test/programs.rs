@@ -16,7 +16,12 @@ const SUITES: &str = "e2e/suites";
 /// Names of the test programs there whose tests disturb or measure the whole cluster.
 const ALONE: &str = "alone";
 /// Folders below `e2e` with tests in Go.
-const GO_PACKAGES: [&str; 3] = ["cluster/certificates", "cluster/podevents", "delivery/lua"];
+const GO_PACKAGES: [&str; 4] = [
+    "cluster/certificates",
+    "cluster/podevents",
+    "cluster/rulecost",
+    "delivery/lua",
+];
 /// Beginnings of the names of programs whose unit tests only compute. They have no timer and no
 /// deadline, so they pass at any speed.
 const COMPUTING: [&str; 6] = [

@@ -72,20 +72,17 @@ spec:
                     env:
                       description: |-
                         Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
-                        ConfigMap is released as a new revision. Default: none.
+                        ConfigMap is released as a new revision. Default: none. Fields: see `appplatforms.spec.services.env`.
                       items:
                         properties:
                           configMapKeyRef:
-                            description: Key of a ConfigMap.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -95,10 +92,8 @@ spec:
                             - name
                             type: object
                           fieldRef:
-                            description: Field of the pod.
                             properties:
                               fieldPath:
-                                description: Path, such as `status.podIP`.
                                 maxLength: 400
                                 minLength: 12
                                 pattern: >-
@@ -108,22 +103,18 @@ spec:
                             - fieldPath
                             type: object
                           name:
-                            description: Variable name.
                             maxLength: 128
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           resourceFieldRef:
-                            description: Own request or limit.
                             properties:
                               divisor:
-                                description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                               resource:
-                                description: Without such a limit, the value is the node's amount.
                                 enum:
                                 - limits.cpu
                                 - limits.memory
@@ -134,16 +125,13 @@ spec:
                             - resource
                             type: object
                           secretKeyRef:
-                            description: Key of a Secret.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -153,9 +141,6 @@ spec:
                             - name
                             type: object
                           value:
-                            description: |-
-                              Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
-                              references must be set.
                             maxLength: 32768
                             type: string
                         required:
@@ -262,47 +247,34 @@ spec:
                     release:
                       description: |-
                         Steps of a release, from the start of a new revision to the end of the previous one.
-                        Default: the defaults of its settings.
+                        Default: the defaults of its settings. Fields: see `appplatforms.spec.services.release`.
                       properties:
                         checks:
-                          description: |-
-                            Checks of a new revision, before it gets requests or while the previous revision drains. The
-                            revision is held back if one of them fails. Default: none.
                           items:
                             description: Check of a new revision with exactly one of `http`, `prometheus` and `job`.
                             properties:
                               count:
-                                description: "Number of good answers after which the check passes. Default: 3."
                                 format: int32
                                 maximum: 1000.0
                                 minimum: 1.0
                                 type: integer
                               failures:
-                                description: |-
-                                  Number of bad answers, or of failed attempts of a `job`, after which the check fails.
-                                  Default: 3.
                                 format: int32
                                 maximum: 1000.0
                                 minimum: 1.0
                                 type: integer
                               http:
-                                description: >-
-                                  HTTP request to the new revision. Exactly one of `http`, `prometheus` and `job`
-                                  must be set.
                                 properties:
                                   body:
-                                    description: "Text that a good answer contains in its first 64 KiB. Default: any."
                                     maxLength: 256
                                     minLength: 1
                                     type: string
                                   path:
-                                    description: Absolute path of the request, with an optional query.
                                     maxLength: 256
                                     minLength: 1
                                     pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                     type: string
                                   status:
-                                    description: "Status of a good answer. Default: 200."
                                     format: int32
                                     maximum: 599.0
                                     minimum: 100.0
@@ -311,7 +283,6 @@ spec:
                                 - path
                                 type: object
                               interval:
-                                description: "Time between two requests or queries. Default: 1s."
                                 maxLength: 32
                                 pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                 type: string
@@ -319,32 +290,25 @@ spec:
                                 - message: must be at least 1s and at most 1h
                                   rule: duration(self) >= duration('1s') && duration(self) <= duration('1h')
                               job:
-                                description: Job that checks the new revision.
                                 properties:
                                   args:
-                                    description: "Arguments of the command. Default: those of the image, or none if `command` is set."
                                     items:
                                       maxLength: 4096
                                       type: string
                                     maxItems: 256
                                     type: array
                                   command:
-                                    description: |-
-                                      Command of the container. It succeeds with exit code 0. Default: the entry point of the
-                                      image.
                                     items:
                                       maxLength: 4096
                                       type: string
                                     maxItems: 64
                                     type: array
                                   image:
-                                    description: "Container image. Required for APIs. Default: the image of the service."
                                     maxLength: 512
                                     minLength: 1
                                     pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                                     type: string
                                   timeout:
-                                    description: "Time limit for all attempts together. Then the check is stopped and has failed. Default: 5m."
                                     maxLength: 32
                                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                     type: string
@@ -356,37 +320,27 @@ spec:
                                 - message: at least one of `image`, `command`, `args` must be set
                                   rule: has(self.image) || has(self.command) || has(self.args)
                               name:
-                                description: Name of the check, unique in the service.
                                 maxLength: 40
                                 minLength: 1
                                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                                 type: string
                               prometheus:
-                                description: Query to Prometheus.
                                 properties:
                                   max:
-                                    description: "Maximum of a good answer, a decimal number. Default: none."
                                     maxLength: 20
                                     minLength: 1
                                     pattern: ^-?[0-9]{1,12}([.][0-9]{1,6})?$
                                     type: string
                                   min:
-                                    description: "Minimum of a good answer, a decimal number. Default: none."
                                     maxLength: 20
                                     minLength: 1
                                     pattern: ^-?[0-9]{1,12}([.][0-9]{1,6})?$
                                     type: string
                                   query:
-                                    description: |-
-                                      PromQL query with one number as its result. `{{revision}}` is replaced by the name of the
-                                      new revision.
                                     maxLength: 1024
                                     minLength: 1
                                     type: string
                                   url:
-                                    description: >-
-                                      Address of Prometheus in the cluster, for example
-                                      `http://prometheus.monitoring:9090`.
                                     maxLength: 256
                                     minLength: 8
                                     pattern: ^http://[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?(/[-a-zA-Z0-9._~/]*)?$
@@ -396,10 +350,6 @@ spec:
                                 - url
                                 type: object
                               when:
-                                description: |-
-                                  `BeforeSwitch`: the check uses the preview before the new revision gets requests.
-                                  `AfterSwitch`: it runs while the previous revision drains, and a failure switches back.
-                                  Default: `BeforeSwitch`.
                                 enum:
                                 - BeforeSwitch
                                 - AfterSwitch
@@ -418,9 +368,6 @@ spec:
                           - name
                           x-kubernetes-list-type: map
                         deadline:
-                          description: |-
-                            Time limit of each step, except the migration and the wait for a promotion. After it, the
-                            new revision is held back and the previous one stays in use. Default: 10m.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
@@ -428,23 +375,15 @@ spec:
                           - message: must be at least 1s and at most 24h
                             rule: duration(self) >= duration('1s') && duration(self) <= duration('24h')
                         drain:
-                          description: |-
-                            Time for which the previous revision finishes its requests after the switch. Connections
-                            that clients keep open are closed up to 5s earlier, or some seconds later if pods start
-                            slowly. Default: 20s.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
                         history:
-                          description: "Number of previous revisions to which `undo` can return. Default: 10."
                           format: int32
                           maximum: 50.0
                           minimum: 1.0
                           type: integer
                         keepOld:
-                          description: |-
-                            Time for which the previous revision keeps running after the drain, so that `undo` does not
-                            have to start it. A revision with a volume for one writer is not kept. Default: 1m.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
@@ -452,45 +391,30 @@ spec:
                           - message: must be at least 0s and at most 24h
                             rule: duration(self) >= duration('0s') && duration(self) <= duration('24h')
                         migrate:
-                          description: |-
-                            Job that must succeed before a new revision starts, for example a database migration. The
-                            previous revision still gets requests and must be able to work with the result. Default:
-                            none.
                           properties:
                             args:
-                              description: "Arguments of the command. Default: those of the image, or none if `command` is set."
                               items:
                                 maxLength: 4096
                                 type: string
                               maxItems: 256
                               type: array
                             command:
-                              description: |-
-                                Command of the container. It succeeds with exit code 0. Default: the entry point of the
-                                image.
                               items:
                                 maxLength: 4096
                                 type: string
                               maxItems: 64
                               type: array
                             image:
-                              description: "Container image. Required for APIs. Default: the image of the service."
                               maxLength: 512
                               minLength: 1
                               pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                               type: string
                             retries:
-                              description: |-
-                                Number of retries after a failure. The first one starts after 10s, and each further delay is
-                                twice as long. Default: 3.
                               format: int32
                               maximum: 10.0
                               minimum: 0.0
                               type: integer
                             timeout:
-                              description: |-
-                                Time limit for all attempts together. Then the migration is stopped and has failed. Default:
-                                1h.
                               maxLength: 32
                               pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                               type: string
@@ -502,23 +426,15 @@ spec:
                           - message: at least one of `image`, `command`, `args` must be set
                             rule: has(self.image) || has(self.command) || has(self.args)
                         preview:
-                          description: |-
-                            Access to the new revision before it is promoted. Not allowed with a volume for one writer.
-                            Default: all replicas, without access through the edge.
                           properties:
                             header:
-                              description: |-
-                                Header of requests to the edge that reach the new revision. While there is no new revision,
-                                they reach the current one. Default: none.
                               properties:
                                 name:
-                                  description: Name of the header, for example `X-Preview`.
                                   maxLength: 40
                                   minLength: 1
                                   pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
                                   type: string
                                 value:
-                                  description: Complete value of the header. It is not case-sensitive.
                                   maxLength: 64
                                   minLength: 1
                                   pattern: ^[-A-Za-z0-9._]+$
@@ -528,16 +444,11 @@ spec:
                               - value
                               type: object
                             path:
-                              description: |-
-                                Path of the edge below which requests reach the new revision: with `/next`, the route `/api`
-                                is at `/next/api`. The service gets the path without `/next`. Without a new revision the
-                                answer is 404. Default: none.
                               maxLength: 64
                               minLength: 2
                               pattern: ^(/[a-z0-9-]+)+$
                               type: string
                             replicas:
-                              description: "Number of replicas before the promotion. Default: as many as after it."
                               format: int32
                               maximum: 1000.0
                               minimum: 1.0
@@ -547,12 +458,8 @@ spec:
                           - message: "`header` must not be set with `path`"
                             rule: "!has(self.header) || !has(self.path)"
                         promote:
-                          description: "Condition for the switch to a new revision that is ready. Default: `{mode: Automatic}`."
                           properties:
                             after:
-                              description: |-
-                                Time for which a revision that is ready and checked waits before its automatic promotion.
-                                Default: 0s.
                               maxLength: 32
                               pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                               type: string
@@ -560,9 +467,6 @@ spec:
                               - message: must be at least 0s and at most 24h
                                 rule: duration(self) >= duration('0s') && duration(self) <= duration('24h')
                             mode:
-                              description: |-
-                                `Automatic`: the release continues by itself. `Manual`: it waits until a user promotes it.
-                                Default: `Automatic`.
                               enum:
                               - Automatic
                               - Manual
@@ -572,7 +476,6 @@ spec:
                           - message: "`after` must not be set with `mode: Manual`"
                             rule: "!has(self.after) || !has(self.mode) || self.mode == 'Automatic'"
                         readyAtLeast:
-                          description: "Percentage of the replicas that must be ready before requests are switched. Default: 100."
                           format: int32
                           maximum: 100.0
                           minimum: 1.0
@@ -587,35 +490,29 @@ spec:
                     resources:
                       description: |-
                         CPU and memory of each replica. Default: none, but an API requests 20m CPU and 48Mi memory
-                        and has a limit of 256Mi memory.
+                        and has a limit of 256Mi memory. Fields: see `appplatforms.spec.services.initContainers.resources`.
                       properties:
                         limits:
-                          description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                           properties:
                             cpu:
-                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
-                          description: "Amounts that the node reserves. Default: `limits`."
                           properties:
                             cpu:
-                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -630,29 +527,18 @@ spec:
                     routes:
                       description: |-
                         Requests that the edge forwards to this API. The route with the longest matching path wins.
-                        Default: none.
+                        Default: none. Fields: see `appplatforms.spec.services.routes`.
                       items:
                         description: Requests that the edge forwards to the component.
                         properties:
                           buffering:
-                            description: |-
-                              `None`: each part of a response is sent to the client at once. `Responses`: the edge accepts
-                              up to 256 KiB of a response before the client reads it, so that slow clients occupy the
-                              service for a shorter time. With `cdn.edgeTtl` it is always `Responses`. Default: `None`.
                             enum:
                             - None
                             - Responses
                             type: string
                           cdn:
-                            description: |-
-                              Caching of the responses in a CDN and in the edge. Default: none, and the headers of the
-                              component apply.
                             properties:
                               edgeTtl:
-                                description: |-
-                                  Time for which each replica of the edge uses a response, in whole seconds. Simultaneous
-                                  readers share one request to the component. Responses are buffered. Default: none, and the
-                                  edge stores nothing.
                                 maxLength: 32
                                 pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                 type: string
@@ -660,9 +546,6 @@ spec:
                                 - message: must be at least 1s and at most 1h
                                   rule: duration(self) >= duration('1s') && duration(self) <= duration('1h')
                               keys:
-                                description: |-
-                                  Surrogate keys of all responses, in addition to those that the component sends. Default:
-                                  none.
                                 items:
                                   maxLength: 64
                                   minLength: 1
@@ -671,22 +554,13 @@ spec:
                                 maxItems: 8
                                 type: array
                               purge:
-                                description: |-
-                                  CDN from which each write removes the responses that it changes. Only for the routes of an
-                                  API, and equal in all routes that have it. Default: none, and responses expire.
                                 properties:
                                   format:
-                                    description: |-
-                                      Format of the requests. `Fastly`: `surrogate_keys` in the body and the token in
-                                      `Fastly-Key`. `Cloudflare`: `tags` in the body and a bearer token.
                                     enum:
                                     - Fastly
                                     - Cloudflare
                                     type: string
                                   secretName:
-                                    description: |-
-                                      Secret with the keys `url` and `token`. A change of their values is released as a new
-                                      revision.
                                     maxLength: 253
                                     minLength: 1
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -696,7 +570,6 @@ spec:
                                 - secretName
                                 type: object
                               staleIfError:
-                                description: "Time after `ttl` in which a CDN uses a response if the application fails. Default: none."
                                 maxLength: 32
                                 pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                 type: string
@@ -704,7 +577,6 @@ spec:
                                 - message: must be at least 1s and at most 8760h
                                   rule: duration(self) >= duration('1s') && duration(self) <= duration('8760h')
                               staleWhileRevalidate:
-                                description: "Time after `ttl` in which a CDN uses a response while it requests a new one. Default: none."
                                 maxLength: 32
                                 pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                 type: string
@@ -712,7 +584,6 @@ spec:
                                 - message: must be at least 1s and at most 8760h
                                   rule: duration(self) >= duration('1s') && duration(self) <= duration('8760h')
                               ttl:
-                                description: Time for which a CDN uses a response, in whole seconds.
                                 maxLength: 32
                                 pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                 type: string
@@ -726,15 +597,10 @@ spec:
                             - message: "`edgeTtl` must not be set with `purge`, because the cache of the edge cannot be purged"
                               rule: "!has(self.edgeTtl) || !has(self.purge)"
                           cors:
-                            description: "Access for web pages from other origins. Default: `cors` of the edge."
                             properties:
                               credentials:
-                                description: "Whether browsers send cookies and other credentials. Default: false."
                                 type: boolean
                               origins:
-                                description: |-
-                                  Origins of the pages, for example `https://shop.example.com` or `http://localhost:5173`.
-                                  `https://*.example.com` matches all hosts below `example.com`, and `*` matches every origin.
                                 items:
                                   maxLength: 100
                                   minLength: 1
@@ -751,18 +617,11 @@ spec:
                             - message: "`credentials` must not be true with the origin '*'"
                               rule: "!has(self.credentials) || !self.credentials || !self.origins.exists(o, o == '*')"
                           host:
-                            description: |-
-                              Host name of the requests, for example `shop.example.com`. `*.example.com` matches all names
-                              below `example.com`. For the same path, a route with the host wins over one without a host.
-                              Default: all hosts.
                             maxLength: 100
                             minLength: 1
                             pattern: ^([*]\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                             type: string
                           maxBodySize:
-                            description: |-
-                              Maximum size of the body of a request. Larger ones get the status 413. With `GRPC` there is
-                              no limit unless it is set. Default: 64Mi.
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -773,31 +632,21 @@ spec:
                                 quantity(string(self)).compareTo(quantity('1Ki')) >= 0 &&
                                 quantity(string(self)).compareTo(quantity('1Ti')) <= 0
                           name:
-                            description: Name of the route, unique in the component.
                             maxLength: 20
                             minLength: 1
                             pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                             type: string
                           path:
-                            description: |-
-                              Absolute path. It includes everything below it: `/api` matches `/api` and `/api/x`, but not
-                              `/apis`.
                             maxLength: 128
                             minLength: 1
                             pattern: ^/[-a-zA-Z0-9._~/]*$
                             type: string
                           protocol:
-                            description: |-
-                              Protocol of the service. `HTTP`: HTTP/1.1 with WebSockets. `GRPC`: HTTP/2 without TLS.
-                              Default: `HTTP`.
                             enum:
                             - HTTP
                             - GRPC
                             type: string
                           timeout:
-                            description: |-
-                              Longest time without data from the service, also between two messages of a WebSocket. With
-                              `GRPC` also the longest time without data from the client. Default: 1h.
                             maxLength: 32
                             pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                             type: string
@@ -1385,35 +1234,29 @@ spec:
                         resources:
                           description: |-
                             CPU and memory of each node. Default: requests of 100m CPU and 512Mi memory, and a limit of
-                            512Mi memory.
+                            512Mi memory. Fields: see `appplatforms.spec.services.initContainers.resources`.
                           properties:
                             limits:
-                              description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                               properties:
                                 cpu:
-                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
-                              description: "Amounts that the node reserves. Default: `limits`."
                               properties:
                                 cpu:
-                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -1426,7 +1269,7 @@ spec:
                           - message: "`requests.memory` must be less than or equal to `limits.memory`"
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                         storage:
-                          description: "Size of the volume of each node. It cannot be changed. Default: 1Gi."
+                          description: "Size of the volume of each node. It can grow if the storage class allows it. Default: 1Gi."
                           maxLength: 20
                           minimum: 0.0
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -1436,10 +1279,13 @@ spec:
                             rule: >-
                               quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                               quantity(string(self)).compareTo(quantity('16Ti')) <= 0
+                        storageClassName:
+                          description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
                       type: object
-                      x-kubernetes-validations:
-                      - message: "`storage` of an existing broker cannot be changed; create another broker"
-                        rule: "quantity(has(self.storage) ? string(self.storage) : '1Gi').compareTo(quantity(has(oldSelf.storage) ? string(oldSelf.storage) : '1Gi')) == 0"
                     tolerations:
                       description: "Tolerated taints. Default: none."
                       items:
@@ -1653,35 +1499,29 @@ spec:
                         resources:
                           description: |-
                             CPU and memory of each pod. Default: requests of 20m CPU and of 32Mi plus the near cache,
-                            and a memory limit of 384Mi plus the near cache.
+                            and a memory limit of 384Mi plus the near cache. Fields: see `appplatforms.spec.services.initContainers.resources`.
                           properties:
                             limits:
-                              description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                               properties:
                                 cpu:
-                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
-                              description: "Amounts that the node reserves. Default: `limits`."
                               properties:
                                 cpu:
-                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -1789,35 +1629,29 @@ spec:
                           description: |-
                             CPU and memory of each node. The memory limit should be at least 2 times `memory`. Default:
                             requests of 50m CPU and of `memory` plus 64Mi, and a memory limit of more than 2 times
-                            `memory`.
+                            `memory`. Fields: see `appplatforms.spec.services.initContainers.resources`.
                           properties:
                             limits:
-                              description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                               properties:
                                 cpu:
-                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
-                              description: "Amounts that the node reserves. Default: `limits`."
                               properties:
                                 cpu:
-                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -1850,6 +1684,12 @@ spec:
                             rule: >-
                               quantity(string(self)).compareTo(quantity('64Mi')) >= 0 &&
                               quantity(string(self)).compareTo(quantity('16Ti')) <= 0
+                        storageClassName:
+                          description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
                       type: object
                     zoneMajority:
                       description: |-
@@ -1955,35 +1795,29 @@ spec:
                         resources:
                           description: |-
                             CPU and memory of the database. The sizes of its buffers follow from the memory limit.
-                            Default: no requests and limits, and buffers for 512Mi memory.
+                            Default: no requests and limits, and buffers for 512Mi memory. Fields: see `appplatforms.spec.services.initContainers.resources`.
                           properties:
                             limits:
-                              description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                               properties:
                                 cpu:
-                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
-                              description: "Amounts that the node reserves. Default: `limits`."
                               properties:
                                 cpu:
-                                  description: "Cores, such as `500m`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
-                                  description: "Bytes, such as `128Mi`. Default: unset."
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -1996,7 +1830,7 @@ spec:
                           - message: "`requests.memory` must be less than or equal to `limits.memory`"
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                         storage:
-                          description: "Size of the volume. It cannot be changed. Default: 1Gi."
+                          description: "Size of the volume. It can grow if the storage class allows it. Default: 1Gi."
                           maxLength: 20
                           minimum: 0.0
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -2006,6 +1840,12 @@ spec:
                             rule: >-
                               quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                               quantity(string(self)).compareTo(quantity('64Ti')) <= 0
+                        storageClassName:
+                          description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
                         version:
                           description: "Major version. It cannot be changed. Default: 17."
                           enum:
@@ -2015,8 +1855,6 @@ spec:
                       x-kubernetes-validations:
                       - message: "`version` of an existing database cannot be changed; create another database"
                         rule: "(has(self.version) ? self.version : '17') == (has(oldSelf.version) ? oldSelf.version : '17')"
-                      - message: "`storage` of an existing database cannot be changed; create another database"
-                        rule: "quantity(has(self.storage) ? string(self.storage) : '1Gi').compareTo(quantity(has(oldSelf.storage) ? string(oldSelf.storage) : '1Gi')) == 0"
                     tolerations:
                       description: "Tolerated taints. Default: none."
                       items:
@@ -2099,15 +1937,11 @@ spec:
                   cors:
                     description: |-
                       Access for web pages from other origins to all routes that have no `cors`. Default: none,
-                      and the services answer such requests themselves.
+                      and the services answer such requests themselves. Fields: see `appplatforms.spec.services.routes.cors`.
                     properties:
                       credentials:
-                        description: "Whether browsers send cookies and other credentials. Default: false."
                         type: boolean
                       origins:
-                        description: |-
-                          Origins of the pages, for example `https://shop.example.com` or `http://localhost:5173`.
-                          `https://*.example.com` matches all hosts below `example.com`, and `*` matches every origin.
                         items:
                           maxLength: 100
                           minLength: 1
@@ -2201,35 +2035,29 @@ spec:
                   resources:
                     description: |-
                       CPU and memory of each replica. Default: requests of 20m CPU and 32Mi memory, and a limit of
-                      256Mi memory.
+                      256Mi memory. Fields: see `appplatforms.spec.services.initContainers.resources`.
                     properties:
                       limits:
-                        description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                         properties:
                           cpu:
-                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
-                        description: "Amounts that the node reserves. Default: `limits`."
                         properties:
                           cpu:
-                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -2381,20 +2209,17 @@ spec:
                     env:
                       description: |-
                         Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
-                        ConfigMap is released as a new revision. Default: none.
+                        ConfigMap is released as a new revision. Default: none. Fields: see `appplatforms.spec.services.env`.
                       items:
                         properties:
                           configMapKeyRef:
-                            description: Key of a ConfigMap.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2404,10 +2229,8 @@ spec:
                             - name
                             type: object
                           fieldRef:
-                            description: Field of the pod.
                             properties:
                               fieldPath:
-                                description: Path, such as `status.podIP`.
                                 maxLength: 400
                                 minLength: 12
                                 pattern: >-
@@ -2417,22 +2240,18 @@ spec:
                             - fieldPath
                             type: object
                           name:
-                            description: Variable name.
                             maxLength: 128
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           resourceFieldRef:
-                            description: Own request or limit.
                             properties:
                               divisor:
-                                description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                               resource:
-                                description: Without such a limit, the value is the node's amount.
                                 enum:
                                 - limits.cpu
                                 - limits.memory
@@ -2443,16 +2262,13 @@ spec:
                             - resource
                             type: object
                           secretKeyRef:
-                            description: Key of a Secret.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2462,9 +2278,6 @@ spec:
                             - name
                             type: object
                           value:
-                            description: |-
-                              Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
-                              references must be set.
                             maxLength: 32768
                             type: string
                         required:
@@ -2560,38 +2373,32 @@ spec:
                     initContainers:
                       description: |-
                         Containers that must succeed one after another before the main container starts. They have
-                        the variables and files of `uses`. Default: none.
+                        the variables and files of `uses`. Default: none. Fields: see `appplatforms.spec.services.initContainers`.
                       items:
                         properties:
                           args:
-                            description: "Arguments of the command. Default: those of the image, or none if `command` is set."
                             items:
                               maxLength: 4096
                               type: string
                             maxItems: 256
                             type: array
                           command:
-                            description: "Command of the container. Default: the entry point of the image."
                             items:
                               maxLength: 4096
                               type: string
                             maxItems: 64
                             type: array
                           env:
-                            description: "Environment variables. Default: none."
                             items:
                               properties:
                                 configMapKeyRef:
-                                  description: Key of a ConfigMap.
                                   properties:
                                     key:
-                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2601,10 +2408,8 @@ spec:
                                   - name
                                   type: object
                                 fieldRef:
-                                  description: Field of the pod.
                                   properties:
                                     fieldPath:
-                                      description: Path, such as `status.podIP`.
                                       maxLength: 400
                                       minLength: 12
                                       pattern: >-
@@ -2614,22 +2419,18 @@ spec:
                                   - fieldPath
                                   type: object
                                 name:
-                                  description: Variable name.
                                   maxLength: 128
                                   minLength: 1
                                   pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                                   type: string
                                 resourceFieldRef:
-                                  description: Own request or limit.
                                   properties:
                                     divisor:
-                                      description: "Unit; the value is rounded up. Default: 1."
                                       maxLength: 20
                                       minimum: 0.0
                                       pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
-                                      description: Without such a limit, the value is the node's amount.
                                       enum:
                                       - limits.cpu
                                       - limits.memory
@@ -2640,16 +2441,13 @@ spec:
                                   - resource
                                   type: object
                                 secretKeyRef:
-                                  description: Key of a Secret.
                                   properties:
                                     key:
-                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2659,9 +2457,6 @@ spec:
                                   - name
                                   type: object
                                 value:
-                                  description: |-
-                                    Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
-                                    references must be set.
                                   maxLength: 32768
                                   type: string
                               required:
@@ -2678,23 +2473,19 @@ spec:
                             - name
                             x-kubernetes-list-type: map
                           image:
-                            description: Container image.
                             maxLength: 512
                             minLength: 1
                             pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                             type: string
                           mounts:
-                            description: "Volumes in this container. Default: none."
                             items:
                               properties:
                                 path:
-                                  description: Absolute path in the container.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/]*$
                                   type: string
                                 volume:
-                                  description: Name of a volume in `volumes`.
                                   maxLength: 20
                                   minLength: 1
                                   pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -2709,41 +2500,33 @@ spec:
                             - path
                             x-kubernetes-list-type: map
                           name:
-                            description: Name of the container, unique in the pod.
                             maxLength: 40
                             minLength: 1
                             pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                             type: string
                           resources:
-                            description: "CPU and memory. Default: none."
                             properties:
                               limits:
-                                description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                                 properties:
                                   cpu:
-                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
-                                description: "Amounts that the node reserves. Default: `limits`."
                                 properties:
                                   cpu:
-                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -2790,35 +2573,29 @@ spec:
                           self.all(key, key.size() <= 317 &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     resources:
-                      description: "CPU and memory of the container. Default: none."
+                      description: "CPU and memory of the container. Default: none. Fields: see `appplatforms.spec.services.initContainers.resources`."
                       properties:
                         limits:
-                          description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                           properties:
                             cpu:
-                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
-                          description: "Amounts that the node reserves. Default: `limits`."
                           properties:
                             cpu:
-                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -2866,38 +2643,32 @@ spec:
                     sidecars:
                       description: |-
                         Containers that run beside the main container. They start before the init containers, and
-                        have the variables and files of `uses`. Default: none.
+                        have the variables and files of `uses`. Default: none. Fields: see `appplatforms.spec.services.sidecars`.
                       items:
                         properties:
                           args:
-                            description: "Arguments of the command. Default: those of the image, or none if `command` is set."
                             items:
                               maxLength: 4096
                               type: string
                             maxItems: 256
                             type: array
                           command:
-                            description: "Command of the container. Default: the entry point of the image."
                             items:
                               maxLength: 4096
                               type: string
                             maxItems: 64
                             type: array
                           env:
-                            description: "Environment variables. Default: none."
                             items:
                               properties:
                                 configMapKeyRef:
-                                  description: Key of a ConfigMap.
                                   properties:
                                     key:
-                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2907,10 +2678,8 @@ spec:
                                   - name
                                   type: object
                                 fieldRef:
-                                  description: Field of the pod.
                                   properties:
                                     fieldPath:
-                                      description: Path, such as `status.podIP`.
                                       maxLength: 400
                                       minLength: 12
                                       pattern: >-
@@ -2920,22 +2689,18 @@ spec:
                                   - fieldPath
                                   type: object
                                 name:
-                                  description: Variable name.
                                   maxLength: 128
                                   minLength: 1
                                   pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                                   type: string
                                 resourceFieldRef:
-                                  description: Own request or limit.
                                   properties:
                                     divisor:
-                                      description: "Unit; the value is rounded up. Default: 1."
                                       maxLength: 20
                                       minimum: 0.0
                                       pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
-                                      description: Without such a limit, the value is the node's amount.
                                       enum:
                                       - limits.cpu
                                       - limits.memory
@@ -2946,16 +2711,13 @@ spec:
                                   - resource
                                   type: object
                                 secretKeyRef:
-                                  description: Key of a Secret.
                                   properties:
                                     key:
-                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2965,9 +2727,6 @@ spec:
                                   - name
                                   type: object
                                 value:
-                                  description: |-
-                                    Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
-                                    references must be set.
                                   maxLength: 32768
                                   type: string
                               required:
@@ -2984,23 +2743,19 @@ spec:
                             - name
                             x-kubernetes-list-type: map
                           image:
-                            description: Container image.
                             maxLength: 512
                             minLength: 1
                             pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                             type: string
                           mounts:
-                            description: "Volumes in this container. Default: none."
                             items:
                               properties:
                                 path:
-                                  description: Absolute path in the container.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/]*$
                                   type: string
                                 volume:
-                                  description: Name of a volume in `volumes`.
                                   maxLength: 20
                                   minLength: 1
                                   pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -3015,24 +2770,17 @@ spec:
                             - path
                             x-kubernetes-list-type: map
                           name:
-                            description: Name of the container, unique in the pod.
                             maxLength: 40
                             minLength: 1
                             pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                             type: string
                           probes:
-                            description: |-
-                              Probes of the sidecar. Only `exec` reaches a port on 127.0.0.1. Default: none, and later
-                              containers do not wait.
                             properties:
                               liveness:
-                                description: "The sidecar is restarted when it fails. Default: none."
                                 properties:
                                   exec:
-                                    description: Succeeds with exit code 0.
                                     properties:
                                       command:
-                                        description: Program and arguments, without a shell.
                                         items:
                                           maxLength: 4096
                                           type: string
@@ -3043,22 +2791,18 @@ spec:
                                     - command
                                     type: object
                                   failureThreshold:
-                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                                     format: int32
                                     maximum: 1000.0
                                     minimum: 1.0
                                     type: integer
                                   httpGet:
-                                    description: Succeeds with a status from 200 to 399.
                                     properties:
                                       path:
-                                        description: Path with an optional query.
                                         maxLength: 256
                                         minLength: 1
                                         pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                         type: string
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -3068,22 +2812,18 @@ spec:
                                     - port
                                     type: object
                                   initialDelaySeconds:
-                                    description: "Delay of the first probe. Default: 0."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 0.0
                                     type: integer
                                   periodSeconds:
-                                    description: "Time between probes. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
                                     type: integer
                                   tcpSocket:
-                                    description: Succeeds with a connection.
                                     properties:
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -3092,7 +2832,6 @@ spec:
                                     - port
                                     type: object
                                   timeoutSeconds:
-                                    description: "Time limit. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
@@ -3102,13 +2841,10 @@ spec:
                                 - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
                                   rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                               readiness:
-                                description: "The pod is ready only while it succeeds. Default: none."
                                 properties:
                                   exec:
-                                    description: Succeeds with exit code 0.
                                     properties:
                                       command:
-                                        description: Program and arguments, without a shell.
                                         items:
                                           maxLength: 4096
                                           type: string
@@ -3119,22 +2855,18 @@ spec:
                                     - command
                                     type: object
                                   failureThreshold:
-                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                                     format: int32
                                     maximum: 1000.0
                                     minimum: 1.0
                                     type: integer
                                   httpGet:
-                                    description: Succeeds with a status from 200 to 399.
                                     properties:
                                       path:
-                                        description: Path with an optional query.
                                         maxLength: 256
                                         minLength: 1
                                         pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                         type: string
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -3144,22 +2876,18 @@ spec:
                                     - port
                                     type: object
                                   initialDelaySeconds:
-                                    description: "Delay of the first probe. Default: 0."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 0.0
                                     type: integer
                                   periodSeconds:
-                                    description: "Time between probes. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
                                     type: integer
                                   tcpSocket:
-                                    description: Succeeds with a connection.
                                     properties:
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -3168,7 +2896,6 @@ spec:
                                     - port
                                     type: object
                                   timeoutSeconds:
-                                    description: "Time limit. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
@@ -3178,13 +2905,10 @@ spec:
                                 - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
                                   rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                               startup:
-                                description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`."
                                 properties:
                                   exec:
-                                    description: Succeeds with exit code 0.
                                     properties:
                                       command:
-                                        description: Program and arguments, without a shell.
                                         items:
                                           maxLength: 4096
                                           type: string
@@ -3195,22 +2919,18 @@ spec:
                                     - command
                                     type: object
                                   failureThreshold:
-                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                                     format: int32
                                     maximum: 1000.0
                                     minimum: 1.0
                                     type: integer
                                   httpGet:
-                                    description: Succeeds with a status from 200 to 399.
                                     properties:
                                       path:
-                                        description: Path with an optional query.
                                         maxLength: 256
                                         minLength: 1
                                         pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                         type: string
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -3220,22 +2940,18 @@ spec:
                                     - port
                                     type: object
                                   initialDelaySeconds:
-                                    description: "Delay of the first probe. Default: 0."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 0.0
                                     type: integer
                                   periodSeconds:
-                                    description: "Time between probes. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
                                     type: integer
                                   tcpSocket:
-                                    description: Succeeds with a connection.
                                     properties:
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -3244,7 +2960,6 @@ spec:
                                     - port
                                     type: object
                                   timeoutSeconds:
-                                    description: "Time limit. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
@@ -3255,35 +2970,28 @@ spec:
                                   rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                             type: object
                           resources:
-                            description: "CPU and memory. Default: none."
                             properties:
                               limits:
-                                description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                                 properties:
                                   cpu:
-                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
-                                description: "Amounts that the node reserves. Default: `limits`."
                                 properties:
                                   cpu:
-                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -3403,19 +3111,15 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     volumes:
-                      description: "Files from ConfigMaps and Secrets, scratch space and persistent volumes. Default: none."
+                      description: "Files from ConfigMaps and Secrets, scratch space and persistent volumes. Default: none. Fields: see `appplatforms.spec.services.volumes`."
                       items:
                         description: |-
                           Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim` and
                           `existingClaim`.
                         properties:
                           claim:
-                            description: Persistent volume. Orlop creates its PersistentVolumeClaim `<object>-<volume>`.
                             properties:
                               accessModes:
-                                description: |-
-                                  How nodes can mount the volume. Without `ReadWriteMany` there can be only one replica, and a
-                                  release stops it before it starts the next revision. Default: `[ReadWriteOnce]`.
                                 items:
                                   description: How nodes can mount a volume.
                                   enum:
@@ -3426,13 +3130,11 @@ spec:
                                 type: array
                                 x-kubernetes-list-type: set
                               deletion:
-                                description: "Whether the volume stays when its owner is deleted. Default: Keep."
                                 enum:
                                 - Keep
                                 - Delete
                                 type: string
                               size:
-                                description: Size of the volume. It can grow if the storage class allows it.
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -3443,7 +3145,6 @@ spec:
                                     quantity(string(self)).compareTo(quantity('1Mi')) >= 0 &&
                                     quantity(string(self)).compareTo(quantity('64Ti')) <= 0
                               storageClassName:
-                                description: "Storage class. Default: that of the cluster."
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3452,19 +3153,15 @@ spec:
                             - size
                             type: object
                           configMap:
-                            description: ConfigMap with the files. A change is released as a new revision.
                             properties:
                               executable:
-                                description: "Whether the files can be run as programs. Default: false."
                                 type: boolean
                               key:
-                                description: "Key whose value is mounted as a single file. Default: all keys, as a directory."
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the ConfigMap or Secret.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3473,10 +3170,8 @@ spec:
                             - name
                             type: object
                           existingClaim:
-                            description: Existing PersistentVolumeClaim in the same namespace.
                             properties:
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3485,46 +3180,35 @@ spec:
                             - name
                             type: object
                           name:
-                            description: Name of the volume, unique in the pod.
                             maxLength: 20
                             minLength: 1
                             pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                             type: string
                           path:
-                            description: |-
-                              Absolute path in the main container: a file if the volume has a `key`, otherwise a
-                              directory. Default: only containers with `mounts` have the volume.
                             maxLength: 256
                             minLength: 1
                             pattern: ^/[-a-zA-Z0-9._~/]*$
                             type: string
                           scratch:
-                            description: Empty directory that is deleted with the pod.
                             properties:
                               memory:
-                                description: "Whether the files are in memory. They count towards the memory limits. Default: false."
                                 type: boolean
                               size:
-                                description: "Maximum size. A pod that exceeds it is replaced. Default: no limit."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                             type: object
                           secret:
-                            description: Secret with the files. A change is released as a new revision.
                             properties:
                               executable:
-                                description: "Whether the files can be run as programs. Default: false."
                                 type: boolean
                               key:
-                                description: "Key whose value is mounted as a single file. Default: all keys, as a directory."
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the ConfigMap or Secret.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3604,21 +3288,16 @@ spec:
                   preview:
                     description: |-
                       Access to the new revision before it is promoted. Not allowed with a volume for one writer.
-                      Default: all replicas, without access through the edge.
+                      Default: all replicas, without access through the edge. Fields: see `appplatforms.spec.services.release.preview`.
                     properties:
                       header:
-                        description: |-
-                          Header of requests to the edge that reach the new revision. While there is no new revision,
-                          they reach the current one. Default: none.
                         properties:
                           name:
-                            description: Name of the header, for example `X-Preview`.
                             maxLength: 40
                             minLength: 1
                             pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
                             type: string
                           value:
-                            description: Complete value of the header. It is not case-sensitive.
                             maxLength: 64
                             minLength: 1
                             pattern: ^[-A-Za-z0-9._]+$
@@ -3628,16 +3307,11 @@ spec:
                         - value
                         type: object
                       path:
-                        description: |-
-                          Path of the edge below which requests reach the new revision: with `/next`, the route `/api`
-                          is at `/next/api`. The service gets the path without `/next`. Without a new revision the
-                          answer is 404. Default: none.
                         maxLength: 64
                         minLength: 2
                         pattern: ^(/[a-z0-9-]+)+$
                         type: string
                       replicas:
-                        description: "Number of replicas before the promotion. Default: as many as after it."
                         format: int32
                         maximum: 1000.0
                         minimum: 1.0
@@ -3889,20 +3563,17 @@ spec:
                             maxItems: 64
                             type: array
                           env:
-                            description: "Environment variables. Default: none."
+                            description: "Environment variables. Default: none. Fields: see `appplatforms.spec.services.env`."
                             items:
                               properties:
                                 configMapKeyRef:
-                                  description: Key of a ConfigMap.
                                   properties:
                                     key:
-                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3912,10 +3583,8 @@ spec:
                                   - name
                                   type: object
                                 fieldRef:
-                                  description: Field of the pod.
                                   properties:
                                     fieldPath:
-                                      description: Path, such as `status.podIP`.
                                       maxLength: 400
                                       minLength: 12
                                       pattern: >-
@@ -3925,22 +3594,18 @@ spec:
                                   - fieldPath
                                   type: object
                                 name:
-                                  description: Variable name.
                                   maxLength: 128
                                   minLength: 1
                                   pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                                   type: string
                                 resourceFieldRef:
-                                  description: Own request or limit.
                                   properties:
                                     divisor:
-                                      description: "Unit; the value is rounded up. Default: 1."
                                       maxLength: 20
                                       minimum: 0.0
                                       pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
-                                      description: Without such a limit, the value is the node's amount.
                                       enum:
                                       - limits.cpu
                                       - limits.memory
@@ -3951,16 +3616,13 @@ spec:
                                   - resource
                                   type: object
                                 secretKeyRef:
-                                  description: Key of a Secret.
                                   properties:
                                     key:
-                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3970,9 +3632,6 @@ spec:
                                   - name
                                   type: object
                                 value:
-                                  description: |-
-                                    Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
-                                    references must be set.
                                   maxLength: 32768
                                   type: string
                               required:
@@ -4210,13 +3869,11 @@ spec:
                         readiness:
                           description: |-
                             The replica gets requests only while this probe succeeds. Default: the container accepts
-                            connections on `port`.
+                            connections on `port`. Fields: see `appplatforms.spec.services.probes.liveness`.
                           properties:
                             exec:
-                              description: Succeeds with exit code 0.
                               properties:
                                 command:
-                                  description: Program and arguments, without a shell.
                                   items:
                                     maxLength: 4096
                                     type: string
@@ -4227,22 +3884,18 @@ spec:
                               - command
                               type: object
                             failureThreshold:
-                              description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                               format: int32
                               maximum: 1000.0
                               minimum: 1.0
                               type: integer
                             httpGet:
-                              description: Succeeds with a status from 200 to 399.
                               properties:
                                 path:
-                                  description: Path with an optional query.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                   type: string
                                 port:
-                                  description: "Port. Default: `port` of the service."
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -4251,29 +3904,24 @@ spec:
                               - path
                               type: object
                             initialDelaySeconds:
-                              description: "Delay of the first probe. Default: 0."
                               format: int32
                               maximum: 3600.0
                               minimum: 0.0
                               type: integer
                             periodSeconds:
-                              description: "Time between probes. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
                               type: integer
                             tcpSocket:
-                              description: Succeeds with a connection.
                               properties:
                                 port:
-                                  description: "Port. Default: `port` of the service."
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
                                   type: integer
                               type: object
                             timeoutSeconds:
-                              description: "Time limit. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
@@ -4285,13 +3933,11 @@ spec:
                         startup:
                           description: |-
                             Delays the other probes until it has succeeded once. Default: with `liveness`, the same as
-                            `readiness` or else `liveness`.
+                            `readiness` or else `liveness`. Fields: see `appplatforms.spec.services.probes.liveness`.
                           properties:
                             exec:
-                              description: Succeeds with exit code 0.
                               properties:
                                 command:
-                                  description: Program and arguments, without a shell.
                                   items:
                                     maxLength: 4096
                                     type: string
@@ -4302,22 +3948,18 @@ spec:
                               - command
                               type: object
                             failureThreshold:
-                              description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                               format: int32
                               maximum: 1000.0
                               minimum: 1.0
                               type: integer
                             httpGet:
-                              description: Succeeds with a status from 200 to 399.
                               properties:
                                 path:
-                                  description: Path with an optional query.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                   type: string
                                 port:
-                                  description: "Port. Default: `port` of the service."
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -4326,29 +3968,24 @@ spec:
                               - path
                               type: object
                             initialDelaySeconds:
-                              description: "Delay of the first probe. Default: 0."
                               format: int32
                               maximum: 3600.0
                               minimum: 0.0
                               type: integer
                             periodSeconds:
-                              description: "Time between probes. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
                               type: integer
                             tcpSocket:
-                              description: Succeeds with a connection.
                               properties:
                                 port:
-                                  description: "Port. Default: `port` of the service."
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
                                   type: integer
                               type: object
                             timeoutSeconds:
-                              description: "Time limit. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
@@ -4694,35 +4331,29 @@ spec:
                     resources:
                       description: |-
                         CPU and memory of each replica. Default: none, but an API requests 20m CPU and 48Mi memory
-                        and has a limit of 256Mi memory.
+                        and has a limit of 256Mi memory. Fields: see `appplatforms.spec.services.initContainers.resources`.
                       properties:
                         limits:
-                          description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                           properties:
                             cpu:
-                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
-                          description: "Amounts that the node reserves. Default: `limits`."
                           properties:
                             cpu:
-                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -4992,20 +4623,17 @@ spec:
                             maxItems: 64
                             type: array
                           env:
-                            description: "Environment variables. Default: none."
+                            description: "Environment variables. Default: none. Fields: see `appplatforms.spec.services.env`."
                             items:
                               properties:
                                 configMapKeyRef:
-                                  description: Key of a ConfigMap.
                                   properties:
                                     key:
-                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -5015,10 +4643,8 @@ spec:
                                   - name
                                   type: object
                                 fieldRef:
-                                  description: Field of the pod.
                                   properties:
                                     fieldPath:
-                                      description: Path, such as `status.podIP`.
                                       maxLength: 400
                                       minLength: 12
                                       pattern: >-
@@ -5028,22 +4654,18 @@ spec:
                                   - fieldPath
                                   type: object
                                 name:
-                                  description: Variable name.
                                   maxLength: 128
                                   minLength: 1
                                   pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                                   type: string
                                 resourceFieldRef:
-                                  description: Own request or limit.
                                   properties:
                                     divisor:
-                                      description: "Unit; the value is rounded up. Default: 1."
                                       maxLength: 20
                                       minimum: 0.0
                                       pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
-                                      description: Without such a limit, the value is the node's amount.
                                       enum:
                                       - limits.cpu
                                       - limits.memory
@@ -5054,16 +4676,13 @@ spec:
                                   - resource
                                   type: object
                                 secretKeyRef:
-                                  description: Key of a Secret.
                                   properties:
                                     key:
-                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -5073,9 +4692,6 @@ spec:
                                   - name
                                   type: object
                                 value:
-                                  description: |-
-                                    Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
-                                    references must be set.
                                   maxLength: 32768
                                   type: string
                               required:
@@ -5210,13 +4826,11 @@ spec:
                                 - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
                                   rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                               readiness:
-                                description: "The pod is ready only while it succeeds. Default: none."
+                                description: "The pod is ready only while it succeeds. Default: none. Fields: see `appplatforms.spec.services.sidecars.probes.liveness`."
                                 properties:
                                   exec:
-                                    description: Succeeds with exit code 0.
                                     properties:
                                       command:
-                                        description: Program and arguments, without a shell.
                                         items:
                                           maxLength: 4096
                                           type: string
@@ -5227,22 +4841,18 @@ spec:
                                     - command
                                     type: object
                                   failureThreshold:
-                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                                     format: int32
                                     maximum: 1000.0
                                     minimum: 1.0
                                     type: integer
                                   httpGet:
-                                    description: Succeeds with a status from 200 to 399.
                                     properties:
                                       path:
-                                        description: Path with an optional query.
                                         maxLength: 256
                                         minLength: 1
                                         pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                         type: string
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -5252,22 +4862,18 @@ spec:
                                     - port
                                     type: object
                                   initialDelaySeconds:
-                                    description: "Delay of the first probe. Default: 0."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 0.0
                                     type: integer
                                   periodSeconds:
-                                    description: "Time between probes. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
                                     type: integer
                                   tcpSocket:
-                                    description: Succeeds with a connection.
                                     properties:
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -5276,7 +4882,6 @@ spec:
                                     - port
                                     type: object
                                   timeoutSeconds:
-                                    description: "Time limit. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
@@ -5286,13 +4891,11 @@ spec:
                                 - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
                                   rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                               startup:
-                                description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`."
+                                description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`. Fields: see `appplatforms.spec.services.sidecars.probes.liveness`."
                                 properties:
                                   exec:
-                                    description: Succeeds with exit code 0.
                                     properties:
                                       command:
-                                        description: Program and arguments, without a shell.
                                         items:
                                           maxLength: 4096
                                           type: string
@@ -5303,22 +4906,18 @@ spec:
                                     - command
                                     type: object
                                   failureThreshold:
-                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                                     format: int32
                                     maximum: 1000.0
                                     minimum: 1.0
                                     type: integer
                                   httpGet:
-                                    description: Succeeds with a status from 200 to 399.
                                     properties:
                                       path:
-                                        description: Path with an optional query.
                                         maxLength: 256
                                         minLength: 1
                                         pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                         type: string
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -5328,22 +4927,18 @@ spec:
                                     - port
                                     type: object
                                   initialDelaySeconds:
-                                    description: "Delay of the first probe. Default: 0."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 0.0
                                     type: integer
                                   periodSeconds:
-                                    description: "Time between probes. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
                                     type: integer
                                   tcpSocket:
-                                    description: Succeeds with a connection.
                                     properties:
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -5352,7 +4947,6 @@ spec:
                                     - port
                                     type: object
                                   timeoutSeconds:
-                                    description: "Time limit. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
@@ -5363,35 +4957,29 @@ spec:
                                   rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                             type: object
                           resources:
-                            description: "CPU and memory. Default: none."
+                            description: "CPU and memory. Default: none. Fields: see `appplatforms.spec.services.initContainers.resources`."
                             properties:
                               limits:
-                                description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                                 properties:
                                   cpu:
-                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
-                                description: "Amounts that the node reserves. Default: `limits`."
                                 properties:
                                   cpu:
-                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -5668,20 +5256,17 @@ spec:
                     env:
                       description: |-
                         Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
-                        ConfigMap is released as a new revision. Default: none.
+                        ConfigMap is released as a new revision. Default: none. Fields: see `appplatforms.spec.services.env`.
                       items:
                         properties:
                           configMapKeyRef:
-                            description: Key of a ConfigMap.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -5691,10 +5276,8 @@ spec:
                             - name
                             type: object
                           fieldRef:
-                            description: Field of the pod.
                             properties:
                               fieldPath:
-                                description: Path, such as `status.podIP`.
                                 maxLength: 400
                                 minLength: 12
                                 pattern: >-
@@ -5704,22 +5287,18 @@ spec:
                             - fieldPath
                             type: object
                           name:
-                            description: Variable name.
                             maxLength: 128
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           resourceFieldRef:
-                            description: Own request or limit.
                             properties:
                               divisor:
-                                description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                               resource:
-                                description: Without such a limit, the value is the node's amount.
                                 enum:
                                 - limits.cpu
                                 - limits.memory
@@ -5730,16 +5309,13 @@ spec:
                             - resource
                             type: object
                           secretKeyRef:
-                            description: Key of a Secret.
                             properties:
                               key:
-                                description: Key in its data.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -5749,9 +5325,6 @@ spec:
                             - name
                             type: object
                           value:
-                            description: |-
-                              Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
-                              references must be set.
                             maxLength: 32768
                             type: string
                         required:
@@ -5876,38 +5449,32 @@ spec:
                     initContainers:
                       description: |-
                         Containers that must succeed one after another before the main container starts. They have
-                        the variables and files of `uses`. Default: none.
+                        the variables and files of `uses`. Default: none. Fields: see `appplatforms.spec.services.initContainers`.
                       items:
                         properties:
                           args:
-                            description: "Arguments of the command. Default: those of the image, or none if `command` is set."
                             items:
                               maxLength: 4096
                               type: string
                             maxItems: 256
                             type: array
                           command:
-                            description: "Command of the container. Default: the entry point of the image."
                             items:
                               maxLength: 4096
                               type: string
                             maxItems: 64
                             type: array
                           env:
-                            description: "Environment variables. Default: none."
                             items:
                               properties:
                                 configMapKeyRef:
-                                  description: Key of a ConfigMap.
                                   properties:
                                     key:
-                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -5917,10 +5484,8 @@ spec:
                                   - name
                                   type: object
                                 fieldRef:
-                                  description: Field of the pod.
                                   properties:
                                     fieldPath:
-                                      description: Path, such as `status.podIP`.
                                       maxLength: 400
                                       minLength: 12
                                       pattern: >-
@@ -5930,22 +5495,18 @@ spec:
                                   - fieldPath
                                   type: object
                                 name:
-                                  description: Variable name.
                                   maxLength: 128
                                   minLength: 1
                                   pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                                   type: string
                                 resourceFieldRef:
-                                  description: Own request or limit.
                                   properties:
                                     divisor:
-                                      description: "Unit; the value is rounded up. Default: 1."
                                       maxLength: 20
                                       minimum: 0.0
                                       pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
-                                      description: Without such a limit, the value is the node's amount.
                                       enum:
                                       - limits.cpu
                                       - limits.memory
@@ -5956,16 +5517,13 @@ spec:
                                   - resource
                                   type: object
                                 secretKeyRef:
-                                  description: Key of a Secret.
                                   properties:
                                     key:
-                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -5975,9 +5533,6 @@ spec:
                                   - name
                                   type: object
                                 value:
-                                  description: |-
-                                    Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
-                                    references must be set.
                                   maxLength: 32768
                                   type: string
                               required:
@@ -5994,23 +5549,19 @@ spec:
                             - name
                             x-kubernetes-list-type: map
                           image:
-                            description: Container image.
                             maxLength: 512
                             minLength: 1
                             pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                             type: string
                           mounts:
-                            description: "Volumes in this container. Default: none."
                             items:
                               properties:
                                 path:
-                                  description: Absolute path in the container.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/]*$
                                   type: string
                                 volume:
-                                  description: Name of a volume in `volumes`.
                                   maxLength: 20
                                   minLength: 1
                                   pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -6025,41 +5576,33 @@ spec:
                             - path
                             x-kubernetes-list-type: map
                           name:
-                            description: Name of the container, unique in the pod.
                             maxLength: 40
                             minLength: 1
                             pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                             type: string
                           resources:
-                            description: "CPU and memory. Default: none."
                             properties:
                               limits:
-                                description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                                 properties:
                                   cpu:
-                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
-                                description: "Amounts that the node reserves. Default: `limits`."
                                 properties:
                                   cpu:
-                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -6179,35 +5722,29 @@ spec:
                     resources:
                       description: |-
                         CPU and memory of each worker. Default: requests of 10m CPU and 24Mi memory, and a limit of
-                        128Mi memory.
+                        128Mi memory. Fields: see `appplatforms.spec.services.initContainers.resources`.
                       properties:
                         limits:
-                          description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                           properties:
                             cpu:
-                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
-                          description: "Amounts that the node reserves. Default: `limits`."
                           properties:
                             cpu:
-                              description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               x-kubernetes-int-or-string: true
                             memory:
-                              description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -6275,38 +5812,32 @@ spec:
                     sidecars:
                       description: |-
                         Containers that run beside the main container. They start before the init containers, and
-                        have the variables and files of `uses`. Default: none.
+                        have the variables and files of `uses`. Default: none. Fields: see `appplatforms.spec.services.sidecars`.
                       items:
                         properties:
                           args:
-                            description: "Arguments of the command. Default: those of the image, or none if `command` is set."
                             items:
                               maxLength: 4096
                               type: string
                             maxItems: 256
                             type: array
                           command:
-                            description: "Command of the container. Default: the entry point of the image."
                             items:
                               maxLength: 4096
                               type: string
                             maxItems: 64
                             type: array
                           env:
-                            description: "Environment variables. Default: none."
                             items:
                               properties:
                                 configMapKeyRef:
-                                  description: Key of a ConfigMap.
                                   properties:
                                     key:
-                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -6316,10 +5847,8 @@ spec:
                                   - name
                                   type: object
                                 fieldRef:
-                                  description: Field of the pod.
                                   properties:
                                     fieldPath:
-                                      description: Path, such as `status.podIP`.
                                       maxLength: 400
                                       minLength: 12
                                       pattern: >-
@@ -6329,22 +5858,18 @@ spec:
                                   - fieldPath
                                   type: object
                                 name:
-                                  description: Variable name.
                                   maxLength: 128
                                   minLength: 1
                                   pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                                   type: string
                                 resourceFieldRef:
-                                  description: Own request or limit.
                                   properties:
                                     divisor:
-                                      description: "Unit; the value is rounded up. Default: 1."
                                       maxLength: 20
                                       minimum: 0.0
                                       pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
-                                      description: Without such a limit, the value is the node's amount.
                                       enum:
                                       - limits.cpu
                                       - limits.memory
@@ -6355,16 +5880,13 @@ spec:
                                   - resource
                                   type: object
                                 secretKeyRef:
-                                  description: Key of a Secret.
                                   properties:
                                     key:
-                                      description: Key in its data.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                       type: string
                                     name:
-                                      description: Name of the object.
                                       maxLength: 253
                                       minLength: 1
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -6374,9 +5896,6 @@ spec:
                                   - name
                                   type: object
                                 value:
-                                  description: |-
-                                    Text, with `$(NAME)` for an earlier variable and `$$` for `$`. Exactly one of `value` and the
-                                    references must be set.
                                   maxLength: 32768
                                   type: string
                               required:
@@ -6393,23 +5912,19 @@ spec:
                             - name
                             x-kubernetes-list-type: map
                           image:
-                            description: Container image.
                             maxLength: 512
                             minLength: 1
                             pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                             type: string
                           mounts:
-                            description: "Volumes in this container. Default: none."
                             items:
                               properties:
                                 path:
-                                  description: Absolute path in the container.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/]*$
                                   type: string
                                 volume:
-                                  description: Name of a volume in `volumes`.
                                   maxLength: 20
                                   minLength: 1
                                   pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -6424,24 +5939,17 @@ spec:
                             - path
                             x-kubernetes-list-type: map
                           name:
-                            description: Name of the container, unique in the pod.
                             maxLength: 40
                             minLength: 1
                             pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                             type: string
                           probes:
-                            description: |-
-                              Probes of the sidecar. Only `exec` reaches a port on 127.0.0.1. Default: none, and later
-                              containers do not wait.
                             properties:
                               liveness:
-                                description: "The sidecar is restarted when it fails. Default: none."
                                 properties:
                                   exec:
-                                    description: Succeeds with exit code 0.
                                     properties:
                                       command:
-                                        description: Program and arguments, without a shell.
                                         items:
                                           maxLength: 4096
                                           type: string
@@ -6452,22 +5960,18 @@ spec:
                                     - command
                                     type: object
                                   failureThreshold:
-                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                                     format: int32
                                     maximum: 1000.0
                                     minimum: 1.0
                                     type: integer
                                   httpGet:
-                                    description: Succeeds with a status from 200 to 399.
                                     properties:
                                       path:
-                                        description: Path with an optional query.
                                         maxLength: 256
                                         minLength: 1
                                         pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                         type: string
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -6477,22 +5981,18 @@ spec:
                                     - port
                                     type: object
                                   initialDelaySeconds:
-                                    description: "Delay of the first probe. Default: 0."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 0.0
                                     type: integer
                                   periodSeconds:
-                                    description: "Time between probes. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
                                     type: integer
                                   tcpSocket:
-                                    description: Succeeds with a connection.
                                     properties:
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -6501,7 +6001,6 @@ spec:
                                     - port
                                     type: object
                                   timeoutSeconds:
-                                    description: "Time limit. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
@@ -6511,13 +6010,10 @@ spec:
                                 - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
                                   rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                               readiness:
-                                description: "The pod is ready only while it succeeds. Default: none."
                                 properties:
                                   exec:
-                                    description: Succeeds with exit code 0.
                                     properties:
                                       command:
-                                        description: Program and arguments, without a shell.
                                         items:
                                           maxLength: 4096
                                           type: string
@@ -6528,22 +6024,18 @@ spec:
                                     - command
                                     type: object
                                   failureThreshold:
-                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                                     format: int32
                                     maximum: 1000.0
                                     minimum: 1.0
                                     type: integer
                                   httpGet:
-                                    description: Succeeds with a status from 200 to 399.
                                     properties:
                                       path:
-                                        description: Path with an optional query.
                                         maxLength: 256
                                         minLength: 1
                                         pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                         type: string
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -6553,22 +6045,18 @@ spec:
                                     - port
                                     type: object
                                   initialDelaySeconds:
-                                    description: "Delay of the first probe. Default: 0."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 0.0
                                     type: integer
                                   periodSeconds:
-                                    description: "Time between probes. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
                                     type: integer
                                   tcpSocket:
-                                    description: Succeeds with a connection.
                                     properties:
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -6577,7 +6065,6 @@ spec:
                                     - port
                                     type: object
                                   timeoutSeconds:
-                                    description: "Time limit. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
@@ -6587,13 +6074,10 @@ spec:
                                 - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
                                   rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                               startup:
-                                description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`."
                                 properties:
                                   exec:
-                                    description: Succeeds with exit code 0.
                                     properties:
                                       command:
-                                        description: Program and arguments, without a shell.
                                         items:
                                           maxLength: 4096
                                           type: string
@@ -6604,22 +6088,18 @@ spec:
                                     - command
                                     type: object
                                   failureThreshold:
-                                    description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                                     format: int32
                                     maximum: 1000.0
                                     minimum: 1.0
                                     type: integer
                                   httpGet:
-                                    description: Succeeds with a status from 200 to 399.
                                     properties:
                                       path:
-                                        description: Path with an optional query.
                                         maxLength: 256
                                         minLength: 1
                                         pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                         type: string
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -6629,22 +6109,18 @@ spec:
                                     - port
                                     type: object
                                   initialDelaySeconds:
-                                    description: "Delay of the first probe. Default: 0."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 0.0
                                     type: integer
                                   periodSeconds:
-                                    description: "Time between probes. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
                                     type: integer
                                   tcpSocket:
-                                    description: Succeeds with a connection.
                                     properties:
                                       port:
-                                        description: Port of the sidecar.
                                         format: int32
                                         maximum: 65535.0
                                         minimum: 1.0
@@ -6653,7 +6129,6 @@ spec:
                                     - port
                                     type: object
                                   timeoutSeconds:
-                                    description: "Time limit. Default: 2."
                                     format: int32
                                     maximum: 3600.0
                                     minimum: 1.0
@@ -6664,35 +6139,28 @@ spec:
                                   rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                             type: object
                           resources:
-                            description: "CPU and memory. Default: none."
                             properties:
                               limits:
-                                description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                                 properties:
                                   cpu:
-                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
-                                description: "Amounts that the node reserves. Default: `limits`."
                                 properties:
                                   cpu:
-                                    description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
-                                    description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
                                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -6785,19 +6253,15 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     volumes:
-                      description: "Files from ConfigMaps and Secrets, scratch space and persistent volumes. Default: none."
+                      description: "Files from ConfigMaps and Secrets, scratch space and persistent volumes. Default: none. Fields: see `appplatforms.spec.services.volumes`."
                       items:
                         description: |-
                           Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim` and
                           `existingClaim`.
                         properties:
                           claim:
-                            description: Persistent volume. Orlop creates its PersistentVolumeClaim `<object>-<volume>`.
                             properties:
                               accessModes:
-                                description: |-
-                                  How nodes can mount the volume. Without `ReadWriteMany` there can be only one replica, and a
-                                  release stops it before it starts the next revision. Default: `[ReadWriteOnce]`.
                                 items:
                                   description: How nodes can mount a volume.
                                   enum:
@@ -6808,13 +6272,11 @@ spec:
                                 type: array
                                 x-kubernetes-list-type: set
                               deletion:
-                                description: "Whether the volume stays when its owner is deleted. Default: Keep."
                                 enum:
                                 - Keep
                                 - Delete
                                 type: string
                               size:
-                                description: Size of the volume. It can grow if the storage class allows it.
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -6825,7 +6287,6 @@ spec:
                                     quantity(string(self)).compareTo(quantity('1Mi')) >= 0 &&
                                     quantity(string(self)).compareTo(quantity('64Ti')) <= 0
                               storageClassName:
-                                description: "Storage class. Default: that of the cluster."
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -6834,19 +6295,15 @@ spec:
                             - size
                             type: object
                           configMap:
-                            description: ConfigMap with the files. A change is released as a new revision.
                             properties:
                               executable:
-                                description: "Whether the files can be run as programs. Default: false."
                                 type: boolean
                               key:
-                                description: "Key whose value is mounted as a single file. Default: all keys, as a directory."
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the ConfigMap or Secret.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -6855,10 +6312,8 @@ spec:
                             - name
                             type: object
                           existingClaim:
-                            description: Existing PersistentVolumeClaim in the same namespace.
                             properties:
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -6867,46 +6322,35 @@ spec:
                             - name
                             type: object
                           name:
-                            description: Name of the volume, unique in the pod.
                             maxLength: 20
                             minLength: 1
                             pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                             type: string
                           path:
-                            description: |-
-                              Absolute path in the main container: a file if the volume has a `key`, otherwise a
-                              directory. Default: only containers with `mounts` have the volume.
                             maxLength: 256
                             minLength: 1
                             pattern: ^/[-a-zA-Z0-9._~/]*$
                             type: string
                           scratch:
-                            description: Empty directory that is deleted with the pod.
                             properties:
                               memory:
-                                description: "Whether the files are in memory. They count towards the memory limits. Default: false."
                                 type: boolean
                               size:
-                                description: "Maximum size. A pod that exceeds it is replaced. Default: no limit."
                                 maxLength: 20
                                 minimum: 0.0
                                 pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                                 x-kubernetes-int-or-string: true
                             type: object
                           secret:
-                            description: Secret with the files. A change is released as a new revision.
                             properties:
                               executable:
-                                description: "Whether the files can be run as programs. Default: false."
                                 type: boolean
                               key:
-                                description: "Key whose value is mounted as a single file. Default: all keys, as a directory."
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the ConfigMap or Secret.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -6981,10 +6425,13 @@ spec:
               rule: "!has(self.services) || self.services.all(s, !has(s.uses) || s.uses.all(u, u.name != s.name && ((has(self.databases) && self.databases.exists(t, t.name == u.name)) || (has(self.caches) && self.caches.exists(t, t.name == u.name)) || (has(self.brokers) && self.brokers.exists(t, t.name == u.name)) || (has(self.apis) && self.apis.exists(t, t.name == u.name)) || (has(self.services) && self.services.exists(t, t.name == u.name)))))"
             - fieldPath: .services
               message: "`routes[].path` must be unique among the routes of the application with the same `host`"
-              rule: "!has(self.services) || self.services.all(s, !has(s.routes) || s.routes.all(r, self.services.exists_one(t, has(t.routes) && t.routes.exists(q, q.path == r.path && (has(q.host) ? q.host : '') == (has(r.host) ? r.host : ''))) && !(has(self.apis) && self.apis.exists(t, has(t.routes) && t.routes.exists(q, q.path == r.path && (has(q.host) ? q.host : '') == (has(r.host) ? r.host : ''))))))"
+              rule: "!has(self.services) || !has(self.services) || !self.services.exists(s, has(s.routes) && self.services.exists(t, s.name < t.name && has(t.routes) && s.routes.exists(r, t.routes.exists(q, q.path == r.path && (has(q.host) ? q.host : '') == (has(r.host) ? r.host : '')))))"
+            - fieldPath: .services
+              message: "`routes[].path` must be unique among the routes of the application with the same `host`"
+              rule: "!has(self.services) || !has(self.apis) || !self.services.exists(s, has(s.routes) && self.apis.exists(t, has(t.routes) && s.routes.exists(r, t.routes.exists(q, q.path == r.path && (has(q.host) ? q.host : '') == (has(r.host) ? r.host : '')))))"
             - fieldPath: .apis
               message: "`routes[].path` must be unique among the routes of the application with the same `host`"
-              rule: "!has(self.apis) || self.apis.all(s, !has(s.routes) || s.routes.all(r, self.apis.exists_one(t, has(t.routes) && t.routes.exists(q, q.path == r.path && (has(q.host) ? q.host : '') == (has(r.host) ? r.host : ''))) && !(has(self.services) && self.services.exists(t, has(t.routes) && t.routes.exists(q, q.path == r.path && (has(q.host) ? q.host : '') == (has(r.host) ? r.host : ''))))))"
+              rule: "!has(self.apis) || !has(self.apis) || !self.apis.exists(s, has(s.routes) && self.apis.exists(t, s.name < t.name && has(t.routes) && s.routes.exists(r, t.routes.exists(q, q.path == r.path && (has(q.host) ? q.host : '') == (has(r.host) ? r.host : '')))))"
             - fieldPath: .apis
               message: "`database` must be the name of a database of this application"
               rule: "!has(self.apis) || self.apis.all(a, (has(self.databases) && self.databases.exists(t, t.name == a.database)))"
@@ -7111,24 +6558,17 @@ spec:
                   description: State of one component.
                   properties:
                     cause:
-                      description: Root cause while the component is not ready. Absent when it is ready.
+                      description: "Root cause while the component is not ready. Absent when it is ready. Fields: see `appplatforms.status.cause`."
                       properties:
                         component:
-                          description: "Name of the component in its application. For an object outside an application: its name."
                           type: string
                         detail:
-                          description: Problem, for example `image 'web:2' cannot be pulled`.
                           type: string
                         fix:
-                          description: Action that solves the problem.
                           type: string
                         object:
-                          description: >-
-                            Kind and name of the failing object, for example
-                            `Deployment/shop-web-0a1b2c3d4e`.
                           type: string
                         reason:
-                          description: Machine-readable reason, the same as in the `Ready` condition.
                           enum:
                           - NameTaken
                           - InvalidSpec

@@ -151,7 +151,7 @@ spec:
                     - message: "`requests.memory` must be less than or equal to `limits.memory`"
                       rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                   storage:
-                    description: "Size of the volume. It cannot be changed. Default: 1Gi."
+                    description: "Size of the volume. It can grow if the storage class allows it. Default: 1Gi."
                     maxLength: 20
                     minimum: 0.0
                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -161,6 +161,12 @@ spec:
                       rule: >-
                         quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                         quantity(string(self)).compareTo(quantity('64Ti')) <= 0
+                  storageClassName:
+                    description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
+                    maxLength: 253
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
                   version:
                     description: "Major version. It cannot be changed. Default: 17."
                     enum:
@@ -170,8 +176,6 @@ spec:
                 x-kubernetes-validations:
                 - message: "`version` of an existing database cannot be changed; create another database"
                   rule: "(has(self.version) ? self.version : '17') == (has(oldSelf.version) ? oldSelf.version : '17')"
-                - message: "`storage` of an existing database cannot be changed; create another database"
-                  rule: "quantity(has(self.storage) ? string(self.storage) : '1Gi').compareTo(quantity(has(oldSelf.storage) ? string(oldSelf.storage) : '1Gi')) == 0"
               tolerations:
                 description: "Tolerated taints. Default: none."
                 items:
@@ -380,6 +384,9 @@ spec:
                     minimum: 0.0
                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                     x-kubernetes-int-or-string: true
+                  storageClassName:
+                    description: Storage class of the volumes, if the spec names one.
+                    type: string
                   version:
                     description: Major version of PostgreSQL.
                     enum:

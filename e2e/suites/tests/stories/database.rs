@@ -1,23 +1,31 @@
-//! A database keeps its rows and credentials.
+//! A database keeps its rows and credentials, and its volume follows the spec.
 
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
-use orlop_suites::{WAIT_MAX, eventually, eventually_intact, fixture, in_namespace};
+use anyhow::{Context as _, Result, ensure};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use kube::ResourceExt as _;
+use orlop_suites::{
+    Cluster, WAIT_MAX, eventually, eventually_intact, fixture, in_namespace, wait_for_reason, with,
+};
+use serde_json::json;
 use tokio_postgres::{Client, NoTls};
 
 use crate::data_tier::DataTier;
 
+const POD: &str = "database-0";
+const CLAIM: &str = "data-database-0";
 const ROWS: i64 = 1000;
 /// Three Secrets, a ConfigMap, two Services and a StatefulSet.
 const OBJECTS: usize = 7;
 
 #[tokio::test]
-async fn deleted_objects_of_a_database_are_created_again_and_rows_are_kept() -> Result<()> {
+async fn a_database_grows_gets_deleted_objects_again_and_keeps_its_rows() -> Result<()> {
     in_namespace("database", async |namespace| {
         let tier = DataTier::start(namespace, fixture("database")?).await?;
         write_rows(&tier).await?;
         let password = tier.secret("binding", "password").await?;
+        grows_without_a_restart(&tier).await?;
         tier.recreates_deleted_objects(OBJECTS).await?;
         has_all_rows(&tier, &password).await
     })
@@ -42,6 +50,70 @@ async fn a_database_that_is_created_again_has_its_rows_and_credentials() -> Resu
         has_all_rows(&tier, &password).await
     })
     .await
+}
+
+#[tokio::test]
+async fn a_wrong_storage_class_is_corrected_by_the_command_in_the_status() -> Result<()> {
+    in_namespace("storage-class", async |namespace| {
+        let mut manifest = fixture("database")?;
+        manifest["spec"]["postgres"]["storageClassName"] = json!("misspelled");
+        namespace.apply(&manifest).await?;
+        wait_for_reason(namespace, &manifest, "VolumePending", &[], WAIT_MAX).await?;
+
+        manifest["spec"]["postgres"]["storageClassName"] = json!("local");
+        namespace.apply(&manifest).await?;
+        let start = "`kubectl ";
+        let status =
+            wait_for_reason(namespace, &manifest, "VolumePending", &[start], WAIT_MAX).await?;
+        let command = status
+            .message
+            .split(start)
+            .nth(1)
+            .and_then(|it| it.split('`').next());
+        let command = command.context("the message has no command")?;
+        let arguments = command.split(' ').chain(["--namespace", namespace.name()]);
+        let cluster = Cluster::connect().await?;
+        cluster.kubectl(&arguments.collect::<Vec<_>>()).await?;
+
+        let tier = DataTier::start(namespace, manifest).await?;
+        write_rows(&tier).await?;
+        let claims = namespace.api::<PersistentVolumeClaim>();
+        let class = claims
+            .get(CLAIM)
+            .await?
+            .spec
+            .and_then(|it| it.storage_class_name);
+        ensure!(
+            class.as_deref() == Some("local"),
+            "the claim has the class {class:?}"
+        );
+        Ok(())
+    })
+    .await
+}
+
+async fn grows_without_a_restart(tier: &DataTier<'_>) -> Result<()> {
+    let pods = tier.namespace.api::<Pod>();
+    let before = pods.get(POD).await?.uid();
+    let larger = with(fixture("database")?, "/spec/postgres/storage", json!("2Gi"))?;
+    tier.namespace.apply(&larger).await?;
+    eventually(WAIT_MAX, "the volume has grown", async || {
+        let object = tier.object().await?;
+        let reported = &object.data["status"]["effective"]["storage"];
+        ensure!(reported == "2Gi", "the status has {reported}");
+        Ok(())
+    })
+    .await?;
+    tier.ready().await?;
+    let claim = tier
+        .namespace
+        .api::<PersistentVolumeClaim>()
+        .get(CLAIM)
+        .await?;
+    let capacity = json!(claim.status)["capacity"]["storage"].take();
+    ensure!(capacity == "2Gi", "the claim has {capacity}");
+    ensure!(pods.get(POD).await?.uid() == before, "the pod was replaced");
+    Ok(())
 }
 
 async fn write_rows(tier: &DataTier<'_>) -> Result<()> {

@@ -6,18 +6,18 @@ use tokio::time::Instant;
 
 use super::{Controller, Outcome, RecentWrites};
 use crate::{
-    action::{self, ActionError},
     apply::{Applied, Effect, Stop, Writer},
     expectation::Expectation,
     key::ObjectKey,
     kinds::Primary,
     observe::observe,
+    protocols,
     report::{Reported, report},
 };
 
 /// Longest wait for a poll after a command to a data service. It is longer than the timeout of a
 /// poll.
-const POLL_WAIT_MAX: SignedDuration = SignedDuration::from_secs(5);
+const POLL_WAIT_MAX: SignedDuration = SignedDuration::from_secs(6);
 
 /// Interval of the passes of an object that needs objects which are not watched, such as Secrets
 /// and the ConfigMaps of users. After this time, a deleted Secret is restored and a changed value
@@ -109,11 +109,11 @@ impl<K: Primary> Controller<K> {
     }
 
     /// Sends commands to data services, then has them polled at once.
-    async fn perform(&self, key: &ObjectKey, actions: Vec<Action>) -> Result<(), ActionError> {
+    async fn perform(&self, key: &ObjectKey, actions: Vec<Action>) -> anyhow::Result<()> {
         if actions.is_empty() {
             return Ok(());
         }
-        let result = action::perform(actions).await;
+        let result = protocols::perform(actions).await;
         let mut recent = self.recent();
         let recent = recent.entry(key.clone()).or_insert_with(RecentWrites::new);
         recent.commanded = Some(Timestamp::now());

@@ -1,4 +1,7 @@
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::{
+    hash::Hash,
+    sync::atomic::{AtomicU32, Ordering},
+};
 
 use orlop_crds::AppService;
 use orlop_plan::Kind;
@@ -40,9 +43,11 @@ impl Hash for Counter {
     }
 }
 
-impl Poll for Counter {
-    type State = u32;
+impl Source for Counter {
+    type Reading = u32;
+}
 
+impl Poll for Counter {
     const INTERVAL: Duration = Duration::from_secs(1);
     const TIMEOUT: Duration = Duration::from_secs(3);
 

@@ -1,102 +1,16 @@
-//! Data services as the engine sees them: addresses to poll, last answers, and commands.
+//! What the protocols of all data services share: sources to poll, and their last answers.
 //!
-//! A pass names the [`Sources`] that it needs. The controller polls them in the background over
-//! their own protocols, and later passes get the last answers as [`Snapshots`]. No pass waits for a
-//! data service.
+//! A pass names the sources that it needs. The controller polls them in the background, and later
+//! passes get the last answers. No pass waits for a data service.
 
-use std::{fmt, net::IpAddr};
+use std::{fmt, hash::Hash};
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::{
-    kinds::{broker, cache, worker},
-    release::check::{CheckResults, ChecksSource},
-};
-
-/// Data services that an object needs. Objects with equal sources share one poller.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Sources {
-    pub rabbitmq: Option<RabbitMqSource>,
-    pub valkey: Option<ValkeySource>,
-    pub workers: Option<WorkersSource>,
-    pub checks: Option<ChecksSource>,
-}
-
-/// The management interface of a broker.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct RabbitMqSource {
-    /// DNS name or IP address.
-    pub host: String,
-    pub port: u16,
-    pub vhost: String,
-    pub user: String,
-    pub password: Password,
-}
-
-/// All nodes of one cache.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct ValkeySource {
-    pub nodes: Vec<ValkeyNode>,
-    pub port: u16,
-    /// Whether the user may read the log of moved slots. A refused command would be in the node's
-    /// log of violations after each poll.
-    pub has_move_log: bool,
-    pub user: String,
-    pub password: Password,
-}
-
-/// One node of a cache.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct ValkeyNode {
-    /// Name of its pod.
-    pub name: String,
-    /// `None` while the pod has no address.
-    pub address: Option<IpAddr>,
-    pub zone: Option<String>,
-}
-
-/// The pods of a worker pool.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct WorkersSource {
-    /// Name and address of each pod.
-    pub pods: Vec<(String, IpAddr)>,
-    pub port: u16,
-}
-
-impl WorkersSource {
-    #[must_use]
-    pub fn has(&self, pod: &str) -> bool {
-        self.pods.iter().any(|(name, _)| name == pod)
-    }
-}
-
-/// Last state of each source. `None` before the first poll has ended.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Snapshots {
-    pub rabbitmq: Option<Snapshot<broker::BrokerReading>>,
-    pub valkey: Option<Snapshot<cache::CacheReading>>,
-    pub workers: Option<Snapshot<worker::WorkerReading>>,
-    pub checks: Option<Snapshot<CheckResults>>,
-}
-
-/// A command for a data service.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Action {
-    RabbitMq {
-        source: RabbitMqSource,
-        action: broker::Action,
-    },
-    Valkey(Box<ValkeyTask>),
-}
-
-/// A command for a cache, and everything that decides whether the command is still right when it is
-/// sent: see [`cache::is_still_due`].
-#[derive(Clone, Debug, PartialEq)]
-pub struct ValkeyTask {
-    pub source: ValkeySource,
-    pub shape: cache::Shape,
-    pub formation: Option<cache::Formation>,
-    pub action: cache::Action,
+/// Address and credentials of something that is polled. Objects with equal sources share one poller.
+pub trait Source: Clone + fmt::Debug + Eq + Hash + Send + Sync + 'static {
+    /// Result of one poll.
+    type Reading: Clone + fmt::Debug + PartialEq + Send + Sync + 'static;
 }
 
 /// The last answer of a source, and the error of the last poll.

@@ -18,10 +18,7 @@ pub use admission::admitted_changes;
 pub use adoption::{Adoption, adds_owner_reference};
 pub use condition::ConditionUpdate;
 pub(crate) use data_services::ANSWER_AGE_MAX;
-pub use data_services::{
-    Action, Answer, Password, RabbitMqSource, ReadFailure, Snapshot, Snapshots, Sources,
-    ValkeyNode, ValkeySource, ValkeyTask, WorkersSource,
-};
+pub use data_services::{Answer, Password, ReadFailure, Snapshot, Source};
 pub use diff::Writes;
 pub use entropy::Entropy;
 pub use observed::{Observed, ProbeFailure, ProbeKill, Refusal};

@@ -13,8 +13,11 @@ use k8s_openapi::api::{
 
 use orlop_crds::{AppService, BrokerTier, CommonStatus};
 
-use super::{Entropy, Snapshots};
-use crate::kube::{Kind, Object, ObjectName, Owner, owners::Ownership};
+use super::Entropy;
+use crate::{
+    Snapshots,
+    kube::{Kind, Object, ObjectName, Owner, owners::Ownership},
+};
 
 /// Everything that one pass has read. All objects are in the namespace of the reconciled object.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -3,8 +3,10 @@
 use jiff::Timestamp;
 use orlop_crds::{CommonStatus, ConditionType, Reason};
 
-use super::Action;
-use crate::kube::{Object, ObjectName};
+use crate::{
+    Action,
+    kube::{Object, ObjectName},
+};
 
 /// The result of one pass. The writes are sent in order, and the first failure stops the rest. The
 /// status is written in any case if it differs from the observed one.

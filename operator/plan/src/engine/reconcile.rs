@@ -7,9 +7,9 @@ use kube::{Resource, core::object::HasStatus};
 use orlop_crds::{CommonStatus, release::ReleaseRecord};
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::{Failure, Invalid, Observed, Plan, Report, Sources, fence, report};
+use super::{Failure, Invalid, Observed, Plan, Report, fence, report};
 use crate::{
-    Settings,
+    Settings, Sources,
     kube::{Kind, ObjectName},
 };
 

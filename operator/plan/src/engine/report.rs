@@ -4,10 +4,11 @@ use jiff::{SignedDuration, Timestamp};
 use kube::Resource;
 use orlop_crds::{CommonStatus, ConditionType, Reason, RootCause};
 
-use super::{
-    Action, ConditionUpdate, Failure, Invalid, Notice, Plan, Reconcile, Writes, condition, fence,
+use super::{ConditionUpdate, Failure, Invalid, Notice, Plan, Reconcile, Writes, condition, fence};
+use crate::{
+    Action,
+    kube::{metadata, text::shorten},
 };
-use crate::kube::{metadata, text::shorten};
 
 /// Decisions of a kind in one pass. The engine adds the shared part of the status and makes a
 /// [`Plan`].

@@ -53,6 +53,11 @@ impl Owner<'_> {
     }
 }
 
+/// Value of an object's label.
+pub(crate) fn label<'a>(metadata: &'a ObjectMeta, name: &str) -> Option<&'a str> {
+    metadata.labels.as_ref()?.get(name).map(String::as_str)
+}
+
 /// Component and application of an object.
 ///
 /// Pod templates contain both names. They come from the labels, or else from the owner reference

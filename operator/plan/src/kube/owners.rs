@@ -4,7 +4,7 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use orlop_crds::GROUP;
 
-use super::{Kind, ObjectName, Owner, labels};
+use super::{Kind, ObjectName, Owner, labels, metadata::label};
 
 /// Relation of an object to one owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,10 +78,6 @@ pub fn names(metadata: &ObjectMeta) -> impl Iterator<Item = ObjectName> + '_ {
         .into_iter()
         .chain(from_references)
         .filter_map(|(kind, name)| Some(ObjectName::new(Kind::parse(kind)?, name)))
-}
-
-fn label<'a>(metadata: &'a ObjectMeta, name: &str) -> Option<&'a str> {
-    metadata.labels.as_ref()?.get(name).map(String::as_str)
 }
 
 fn references(metadata: &ObjectMeta) -> impl Iterator<Item = &OwnerReference> {

@@ -14,7 +14,7 @@ use k8s_openapi::{
 
 use crate::{
     Object, Observed,
-    kube::{diagnosis::waiting, labels},
+    kube::{diagnosis::waiting, labels, metadata::label},
     release::revision::Revision,
 };
 
@@ -38,10 +38,10 @@ impl Users {
     /// Adds the users of containers that the kubelet has refused.
     pub(crate) fn with_refused(mut self, revision: &Revision, observed: &Observed) -> Self {
         for pod in &observed.pods {
-            let purpose = label(pod, labels::JOB);
+            let purpose = label(&pod.metadata, labels::JOB);
             let is_of_revision = match purpose {
                 Some(_) => revision_of_job(pod, observed) == Some(revision.as_str()),
-                None => label(pod, labels::REVISION) == Some(revision.as_str()),
+                None => label(&pod.metadata, labels::REVISION) == Some(revision.as_str()),
             };
             for container in containers(pod).filter(|_| is_of_revision) {
                 if let Some(user) = refused_user(container).and_then(number) {
@@ -94,12 +94,8 @@ fn of_job(purpose: &str) -> String {
     format!("job/{purpose}")
 }
 
-fn label<'a>(pod: &'a Pod, name: &str) -> Option<&'a str> {
-    pod.metadata.labels.as_ref()?.get(name).map(String::as_str)
-}
-
 fn revision_of_job<'a>(pod: &Pod, observed: &'a Observed) -> Option<&'a str> {
-    let uid = label(pod, labels::JOB_UID)?;
+    let uid = label(&pod.metadata, labels::JOB_UID)?;
     let mut children = observed.children.iter();
     let job = children.find_map(|child| match child {
         Object::Job(job) if job.metadata.uid.as_deref() == Some(uid) => Some(job),

@@ -14,6 +14,10 @@ pub struct ChecksSource {
     pub requests: Vec<CheckRequest>,
 }
 
+impl crate::Source for ChecksSource {
+    type Reading = CheckResults;
+}
+
 /// One check. Requests with the same `name` and `since` share their results.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct CheckRequest {

@@ -3,120 +3,53 @@
 use std::{collections::BTreeSet, fs};
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Pod;
-use orlop_crds::{BrokerTier, BrokerTierStatus, DeletionPolicy, Reason};
+use orlop_crds::{BrokerTier, DeletionPolicy, Reason};
 use orlop_plan::{
-    Action, Answer, Entropy, Images, Kind, Object, ObjectName, Observed, Plan, ReadFailure,
-    Settings, Snapshot, Write,
+    Action, Entropy, Kind, ObjectName, ReadFailure, Snapshots,
     broker::{
         self, BrokerReading,
         reading::{Alarm, Argument, Queue},
     },
 };
-use serde_json::json;
+use serde_json::{Value, json};
 
-use crate::pass::{plan, store};
+use crate::tier::{self, Tier, answer};
 
-/// A broker in a cluster that executes every write and command immediately.
-#[derive(Clone)]
-struct Simulation {
-    broker: BrokerTier,
-    observed: Observed,
-    reading: BrokerReading,
-    now: Timestamp,
-    writes: u64,
+type Simulation = tier::Simulation<BrokerTier>;
+
+impl Tier for BrokerTier {
+    const KIND: &'static str = "BrokerTier";
+    type Server = BrokerReading;
+
+    fn execute(server: &mut BrokerReading, action: Action) {
+        let Action::RabbitMq(task) = action else {
+            panic!("{action:?} is no command for a broker");
+        };
+        assert_eq!(task.source.host, "hold.harbour.svc.cluster.local");
+        execute(server, task.action);
+    }
+
+    fn poll(server: &BrokerReading, snapshots: &mut Snapshots, now: Timestamp) {
+        snapshots.rabbitmq = Some(answer(server.clone(), now));
+    }
 }
 
 impl Simulation {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let text = fs::read_to_string("tests/fixtures/broker.yaml").unwrap();
-        let mut broker: BrokerTier = serde_saphyr::from_str(&text).unwrap();
-        broker.metadata.namespace = Some("harbour".to_owned());
-        broker.metadata.uid = Some("00000000-0000-4000-8000-000000000000".to_owned());
-        broker.metadata.generation = Some(1);
-        broker.metadata.resource_version = Some("1".to_owned());
-        Self {
-            broker,
-            observed: Observed {
-                entropy: Entropy::new([7; 32]),
-                ..Observed::default()
-            },
-            reading: BrokerReading::default(),
-            now: "2026-11-22T12:00:00Z".parse().unwrap(),
-            writes: 0,
-        }
+        let broker: Value = serde_saphyr::from_str(&text).unwrap();
+        Self::of("harbour", "hold", &broker["spec"])
     }
 
     /// A broker that is ready.
-    fn settled() -> Self {
+    pub(crate) fn settled() -> Self {
         let mut simulation = Self::new();
         simulation.pass();
-        simulation.start();
+        simulation.run_pods();
         simulation.pass();
         simulation.pass();
-        assert_eq!(
-            simulation.ready(),
-            ("True", Reason::Available),
-            "{:?}",
-            simulation.status()
-        );
+        assert_eq!(simulation.ready().0, Reason::Available);
         simulation
-    }
-
-    fn plan(&self) -> Plan<BrokerTierStatus> {
-        let settings = Settings {
-            cluster_domain: "cluster.local".to_owned(),
-            images: Images::default(),
-        };
-        plan(&self.broker, &self.observed, &settings, self.now)
-    }
-
-    /// Makes one pass and executes its plan.
-    fn pass(&mut self) -> Plan<BrokerTierStatus> {
-        let plan = self.plan();
-        for write in plan.writes.clone() {
-            self.write(write);
-        }
-        for action in plan.actions.clone() {
-            self.perform(action);
-        }
-        self.broker.status = Some(plan.status.clone());
-        self.answered();
-        plan
-    }
-
-    fn write(&mut self, write: Write) {
-        self.writes += 1;
-        store(&mut self.observed.children, write, self.writes);
-    }
-
-    /// The cluster starts the pod.
-    fn start(&mut self) {
-        let name = ObjectName::new(Kind::StatefulSet, "hold");
-        for object in &mut self.observed.children {
-            if object.name() == name
-                && let Object::StatefulSet(set) = object
-            {
-                let status = json!({"replicas": 1, "updatedReplicas": 1, "observedGeneration": 1});
-                set.status = serde_json::from_value(status).unwrap();
-            }
-        }
-        let ready = json!([{"type": "Ready", "status": "True", "lastTransitionTime": "2026-11-22T11:00:00Z"}]);
-        self.observed.pods = vec![pod(&json!({"conditions": ready}))];
-        self.answered();
-    }
-
-    fn answered(&mut self) {
-        if self.observed.pods.is_empty() {
-            return;
-        }
-        self.observed.snapshots.rabbitmq = Some(Snapshot {
-            answer: Some(Answer {
-                at: self.now,
-                value: self.reading.clone(),
-            }),
-            failure: None,
-        });
     }
 
     /// The polls fail from now on.
@@ -124,56 +57,6 @@ impl Simulation {
         let snapshot = self.observed.snapshots.rabbitmq.as_mut().unwrap();
         snapshot.failure = Some(failure);
         self.now += SignedDuration::from_secs(11);
-    }
-
-    /// Executes a command on the broker.
-    fn perform(&mut self, action: Action) {
-        let Action::RabbitMq { source, action } = action else {
-            panic!("{action:?} is no command for a broker");
-        };
-        assert_eq!(source.host, "hold.harbour.svc.cluster.local");
-        execute(&mut self.reading, action);
-    }
-
-    fn status(&self) -> BrokerTierStatus {
-        self.plan().status
-    }
-
-    fn ready(&self) -> (&'static str, Reason) {
-        let status = self.status();
-        let ready = status
-            .conditions
-            .iter()
-            .find(|it| it.type_ == "Ready")
-            .unwrap();
-        let reason = Reason::ALL
-            .into_iter()
-            .find(|it| it.as_str() == ready.reason);
-        let is_ready = if ready.status == "True" {
-            "True"
-        } else {
-            "False"
-        };
-        (is_ready, reason.unwrap())
-    }
-
-    fn message(&self) -> String {
-        let status = self.status();
-        let ready = status.conditions.iter().find(|it| it.type_ == "Ready");
-        ready.unwrap().message.clone()
-    }
-
-    fn object(&self, kind: Kind, name: &str) -> &Object {
-        let name = ObjectName::new(kind, name);
-        let mut children = self.observed.children.iter();
-        children.find(|object| object.name() == name).unwrap()
-    }
-
-    fn secret(&self, name: &str, key: &str) -> String {
-        let Object::Secret(secret) = self.object(Kind::Secret, name) else {
-            panic!("{name} is a Secret");
-        };
-        String::from_utf8(secret.data.as_ref().unwrap()[key].0.clone()).unwrap()
     }
 }
 
@@ -211,18 +94,9 @@ fn quorum() -> Queue {
     }
 }
 
-fn pod(status: &serde_json::Value) -> Pod {
-    serde_json::from_value(json!({"metadata": {"name": "hold-0"}, "status": status})).unwrap()
-}
-
 #[test]
 fn a_broker_that_uses_every_field_is_rendered() {
-    let plan = Simulation::new().plan();
-    let documents = plan.writes.into_iter().map(|write| match write {
-        Write::Create(object) => serde_saphyr::to_string(&object.to_value().unwrap()).unwrap(),
-        other => panic!("{other:?} is no create"),
-    });
-    insta::assert_snapshot!(documents.collect::<Vec<_>>().join("---\n"));
+    insta::assert_snapshot!(Simulation::new().rendered());
 }
 
 #[test]
@@ -230,19 +104,19 @@ fn a_ready_broker_gets_no_further_writes_or_commands() {
     let mut simulation = Simulation::new();
     let first = simulation.pass();
     assert_eq!(first.actions, [], "the broker has no pod yet");
-    assert_eq!(simulation.ready(), ("False", Reason::Starting));
-    simulation.start();
+    assert_eq!(simulation.next_ready().0, Reason::Starting);
+    simulation.run_pods();
     let second = simulation.pass();
     assert_eq!(second.writes, []);
     assert!(!second.actions.is_empty());
     simulation.pass();
     let rest = simulation.plan();
     assert_eq!((rest.writes, rest.actions), (Vec::new(), Vec::new()));
-    assert_eq!(Some(rest.status), simulation.broker.status);
+    assert_eq!(Some(rest.status), simulation.tier.status);
     assert_eq!(rest.wake_at, None);
-    assert_eq!(simulation.status().queues, ["letters", "parcels"]);
+    assert_eq!(simulation.plan().status.queues, ["letters", "parcels"]);
     let queues: BTreeSet<&str> = simulation
-        .reading
+        .server
         .queues
         .keys()
         .map(String::as_str)
@@ -265,43 +139,39 @@ fn a_restart_of_the_operator_changes_nothing() {
     let mut simulation = Simulation::settled();
     simulation.observed.snapshots.rabbitmq = None;
     let plan = simulation.plan();
-    assert_eq!(Some(plan.status), simulation.broker.status);
+    assert_eq!(Some(plan.status), simulation.tier.status);
     assert_eq!((plan.writes, plan.actions), (Vec::new(), Vec::new()));
 }
 
 #[test]
 fn deleted_definitions_are_restored() {
     let mut simulation = Simulation::settled();
-    let whole = simulation.reading.clone();
-    simulation.reading = BrokerReading::default();
-    simulation.answered();
-    assert_eq!(simulation.status().queues, Vec::<String>::new());
+    let whole = simulation.server.clone();
+    simulation.server = BrokerReading::default();
+    simulation.poll();
+    assert_eq!(simulation.plan().status.queues, Vec::<String>::new());
     simulation.pass();
-    assert_eq!(simulation.reading, whole);
+    assert_eq!(simulation.server, whole);
 }
 
 #[test]
 fn objects_that_a_deleted_broker_left_are_adopted_without_a_restart() {
     let mut simulation = Simulation::settled();
-    let template = |simulation: &Simulation| {
-        let Object::StatefulSet(set) = simulation.object(Kind::StatefulSet, "hold") else {
-            panic!("a StatefulSet");
-        };
-        set.spec.as_ref().unwrap().template.clone()
-    };
+    let template =
+        |it: &Simulation| it.child(Kind::StatefulSet, "hold").unwrap()["spec"]["template"].take();
     let before = template(&simulation);
     for object in &mut simulation.observed.children {
         object.metadata_mut().owner_references = None;
     }
-    simulation.broker.metadata.uid = Some("00000000-0000-4000-8000-000000000001".to_owned());
-    simulation.broker.status = None;
+    simulation.tier.metadata.uid = Some("00000000-0000-4000-8000-000000000001".to_owned());
+    simulation.tier.status = None;
     let adopted = simulation.pass();
     assert_eq!(adopted.writes.len(), 7, "{:?}", adopted.writes);
     assert_eq!(template(&simulation), before);
-    simulation.start();
+    simulation.run_pods();
     simulation.pass();
     assert_eq!(simulation.plan().writes, []);
-    assert_eq!(simulation.ready(), ("True", Reason::Available));
+    assert_eq!(simulation.next_ready().0, Reason::Available);
 }
 
 #[test]
@@ -332,7 +202,7 @@ fn users_keep_their_password_when_the_credentials_are_deleted_and_the_node_resta
     assert_eq!(written, expected);
     assert_ne!(simulation.secret("hold-auth", admin), before.0);
     assert_eq!(simulation.secret("hold-auth", app), before.1);
-    assert_eq!(simulation.ready(), ("False", Reason::Starting));
+    assert_eq!(simulation.ready().0, Reason::Starting);
 }
 
 #[test]
@@ -342,19 +212,13 @@ fn credentials_and_volumes_follow_the_deletion_policy() {
         (DeletionPolicy::Delete, true, "Delete"),
     ] {
         let mut simulation = Simulation::new();
-        simulation.broker.spec.deletion = Some(deletion);
+        simulation.tier.spec.deletion = Some(deletion);
         simulation.pass();
-        let auth = simulation.object(Kind::Secret, "hold-auth").metadata();
-        assert_eq!(auth.owner_references.is_some(), is_owned);
-        let Object::StatefulSet(set) = simulation.object(Kind::StatefulSet, "hold") else {
-            panic!("a StatefulSet");
-        };
-        let spec = set.spec.as_ref().unwrap();
-        let policy = spec
-            .persistent_volume_claim_retention_policy
-            .as_ref()
-            .unwrap();
-        assert_eq!(policy.when_deleted.as_deref(), Some(when_deleted));
+        let auth = simulation.child(Kind::Secret, "hold-auth").unwrap();
+        assert_eq!(auth["metadata"].get("ownerReferences").is_some(), is_owned);
+        let set = simulation.child(Kind::StatefulSet, "hold").unwrap();
+        let policy = &set["spec"]["persistentVolumeClaimRetentionPolicy"];
+        assert_eq!(policy["whenDeleted"], when_deleted);
     }
 }
 
@@ -374,10 +238,10 @@ fn passwords_are_only_in_secrets() {
     let mut text: String = others
         .map(|it| it.to_value().unwrap().to_string())
         .collect();
-    text.push_str(&serde_json::to_string(&simulation.status()).unwrap());
+    text.push_str(&serde_json::to_string(&simulation.plan().status).unwrap());
     let mut lost = simulation.clone();
-    lost.reading = BrokerReading::default();
-    lost.answered();
+    lost.server = BrokerReading::default();
+    lost.poll();
     let actions = format!("{:?}", lost.plan().actions);
     assert!(actions.contains("PutUser"), "{actions}");
     text.push_str(&actions);
@@ -393,45 +257,46 @@ fn passwords_are_only_in_secrets() {
 #[test]
 fn each_failure_has_its_own_reason() {
     let mut simulation = Simulation::settled();
-    simulation.reading.alarms = [Alarm::Disk, Alarm::Memory].into();
-    simulation.answered();
-    assert_eq!(simulation.ready(), ("False", Reason::DiskFull));
-    simulation.reading.alarms = [Alarm::Memory].into();
-    simulation.answered();
-    assert_eq!(simulation.ready(), ("False", Reason::MemoryFull));
+    simulation.server.alarms = [Alarm::Disk, Alarm::Memory].into();
+    simulation.poll();
+    assert_eq!(simulation.next_ready().0, Reason::DiskFull);
+    simulation.server.alarms = [Alarm::Memory].into();
+    simulation.poll();
+    assert_eq!(simulation.next_ready().0, Reason::MemoryFull);
 
     let mut simulation = Simulation::settled();
     simulation.fails(ReadFailure::CredentialsRefused("no".to_owned()));
-    assert_eq!(simulation.ready(), ("False", Reason::CredentialsRefused));
+    assert_eq!(simulation.next_ready().0, Reason::CredentialsRefused);
     assert!(
-        simulation.message().contains("Secret 'hold-auth'"),
+        simulation.next_ready().1.contains("Secret 'hold-auth'"),
         "{}",
-        simulation.message()
+        simulation.next_ready().1
     );
 
     let mut simulation = Simulation::settled();
     simulation.fails(ReadFailure::Unreachable("port 15672: refused".to_owned()));
-    assert_eq!(simulation.ready(), ("False", Reason::Unreachable));
+    assert_eq!(simulation.next_ready().0, Reason::Unreachable);
 
     let mut simulation = Simulation::settled();
-    simulation.reading.queues.get_mut("parcels").unwrap().kind = "classic".to_owned();
-    simulation.answered();
-    assert_eq!(simulation.ready(), ("False", Reason::NameTaken));
-    assert_eq!(simulation.status().queues, ["letters"]);
+    simulation.server.queues.get_mut("parcels").unwrap().kind = "classic".to_owned();
+    simulation.poll();
+    assert_eq!(simulation.next_ready().0, Reason::NameTaken);
+    assert_eq!(simulation.plan().status.queues, ["letters"]);
     assert!(
         simulation
-            .message()
+            .next_ready()
+            .1
             .starts_with("hold/BrokerTier/hold: 'parcels' exists"),
         "{}",
-        simulation.message()
+        simulation.next_ready().1
     );
 
     let mut simulation = Simulation::settled();
-    simulation.observed.pods = vec![pod(&json!({"conditions": [{
+    simulation.set_pods(&json!({"conditions": [{
         "type": "PodScheduled", "status": "False", "reason": "Unschedulable",
         "message": "0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.",
-    }]}))];
-    assert_eq!(simulation.ready(), ("False", Reason::VolumePending));
+    }]}));
+    assert_eq!(simulation.next_ready().0, Reason::VolumePending);
 }
 
 #[test]
@@ -442,7 +307,7 @@ fn a_short_silence_does_not_change_the_status() {
     ));
     simulation.now -= SignedDuration::from_secs(8);
     let plan = simulation.plan();
-    assert_eq!(Some(plan.status), simulation.broker.status);
+    assert_eq!(Some(plan.status), simulation.tier.status);
     assert!(plan.wake_at.is_some(), "there is no pass after the silence");
 }
 
@@ -450,29 +315,29 @@ fn a_short_silence_does_not_change_the_status() {
 fn a_removed_queue_is_kept_and_reported() {
     let mut simulation = Simulation::settled();
     simulation
-        .broker
+        .tier
         .spec
         .rabbitmq
         .queues
         .retain(|queue| queue.name != "parcels");
     simulation.pass();
-    assert!(simulation.reading.queues.contains_key("parcels"));
-    assert!(simulation.reading.policies.contains_key("orlop.parcels"));
-    assert_eq!(simulation.ready(), ("True", Reason::Available));
+    assert!(simulation.server.queues.contains_key("parcels"));
+    assert!(simulation.server.policies.contains_key("orlop.parcels"));
+    assert_eq!(simulation.next_ready().0, Reason::Available);
     assert!(
-        simulation.message().contains("kept: 'parcels'"),
+        simulation.next_ready().1.contains("kept: 'parcels'"),
         "{}",
-        simulation.message()
+        simulation.next_ready().1
     );
 }
 
 #[test]
 fn validation_repeats_the_checks_of_the_schema() {
     let mut simulation = Simulation::new();
-    simulation.broker.spec.rabbitmq.nodes = Some(3);
-    assert_eq!(simulation.ready(), ("False", Reason::InvalidSpec));
+    simulation.tier.spec.rabbitmq.nodes = Some(3);
+    assert_eq!(simulation.next_ready().0, Reason::InvalidSpec);
     assert_eq!(simulation.plan().writes, []);
     let mut simulation = Simulation::new();
-    simulation.broker.spec.rabbitmq.queues[0].name = "letters.*".to_owned();
-    assert_eq!(simulation.ready(), ("False", Reason::InvalidSpec));
+    simulation.tier.spec.rabbitmq.queues[0].name = "letters.*".to_owned();
+    assert_eq!(simulation.next_ready().0, Reason::InvalidSpec);
 }

@@ -3,58 +3,36 @@
 mod proxy;
 mod resizing;
 
-use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
 use orlop_crds::{CacheTier, CacheTierStatus, Quantity, Reason, cache_tier::FormationPhase};
 use orlop_plan::{
-    Action, Answer, Entropy, Images, Kind, Object, ObjectName, Observed, Plan, Refusal, Settings,
-    Snapshot, Snapshots, Write,
+    Action, Kind, ObjectName, Plan, Refusal, Snapshots, Write,
     cache::{
         CacheReading,
         action::Command,
         reading::{Node, NodeView, State},
     },
 };
-use serde_json::{Value, json};
+use serde_json::json;
 
-use crate::pass::{plan, store};
+use crate::tier::{self, Tier, answer};
 
 const ZONES: [&str; 3] = ["north", "east", "south"];
 
-/// A cache in a cluster that executes every write immediately.
-struct Simulation {
-    cache: CacheTier,
-    observed: Observed,
-    now: Timestamp,
-    writes: u64,
-    images: Images,
+type Simulation = tier::Simulation<CacheTier>;
+
+/// The tests set the answers of the nodes. `tests/cache` simulates how nodes execute commands.
+impl Tier for CacheTier {
+    const KIND: &'static str = "CacheTier";
+    type Server = ();
 }
 
 impl Simulation {
-    fn new() -> Self {
-        let cache = json!({
-            "apiVersion": "orlop.dev/v1alpha1",
-            "kind": "CacheTier",
-            "metadata": {
-                "name": "cache", "namespace": "test", "uid": "uid-1",
-                "generation": 1, "resourceVersion": "1",
-            },
-            "spec": {"valkey": {"image": "valkey:9"}},
-        });
-        Self {
-            cache: serde_json::from_value(cache).unwrap(),
-            observed: Observed {
-                entropy: Entropy::new([7; 32]),
-                ..Observed::default()
-            },
-            now: "2026-11-22T12:00:00Z".parse().unwrap(),
-            writes: 0,
-            images: Images::default(),
-        }
+    pub(crate) fn new() -> Self {
+        Self::of("test", "cache", &json!({"valkey": {"image": "valkey:9"}}))
     }
 
     /// A cache that is ready.
-    fn complete() -> Self {
+    pub(crate) fn complete() -> Self {
         let mut simulation = Self::new();
         simulation.pass();
         simulation.run_pods();
@@ -64,83 +42,16 @@ impl Simulation {
         for _ in 0..3 {
             simulation.pass();
         }
-        assert_eq!(simulation.ready(), Reason::Available.as_str());
+        assert_eq!(simulation.ready().0, Reason::Available);
         simulation
     }
 
-    fn pass(&mut self) -> Plan<CacheTierStatus> {
-        let settings = Settings {
-            cluster_domain: "cluster.local".to_owned(),
-            images: self.images.clone(),
-        };
-        let plan = plan(&self.cache, &self.observed, &settings, self.now);
-        for write in plan.writes.clone() {
-            self.write(write);
-        }
-        self.cache.status = Some(plan.status.clone());
-        plan
-    }
-
-    fn write(&mut self, write: Write) {
-        self.writes += 1;
-        if let Write::Delete { name, .. } = &write {
-            return self.observed.children.retain(|it| it.name() != *name);
-        }
-        let object = store(&mut self.observed.children, write, self.writes);
-        if let Object::StatefulSet(set) = object {
-            let status = json!({"replicas": 1, "readyReplicas": 1, "observedGeneration": 1});
-            set.status = serde_json::from_value(status).unwrap();
-        }
-    }
-
-    fn stateful_sets(&self) -> Vec<String> {
-        let sets = self.observed.children.iter().map(Object::name);
-        let mut names: Vec<_> = sets
-            .filter(|name| name.kind == Kind::StatefulSet)
-            .map(|name| name.name)
-            .collect();
-        names.sort();
-        names
-    }
-
-    /// Creates a scheduled and ready pod for each StatefulSet.
-    fn run_pods(&mut self) {
-        let pod = |name: String| -> Pod {
-            let condition = |kind: &str| json!({"type": kind, "status": "True"});
-            serde_json::from_value(json!({
-                "metadata": {"name": format!("{name}-0")},
-                "status": {"conditions": [condition("PodScheduled"), condition("Ready")]},
-            }))
-            .unwrap()
-        };
-        self.observed.pods = self.stateful_sets().into_iter().map(pod).collect();
-    }
-
-    fn answers(&mut self, value: CacheReading) {
-        let answer = Some(Answer {
-            at: self.now,
-            value,
-        });
-        self.observed.snapshots.valkey = Some(Snapshot {
-            answer,
-            failure: None,
-        });
-    }
-
-    fn ready(&self) -> String {
-        let status = self.cache.status.as_ref().unwrap();
-        let ready = status.conditions.iter().find(|it| it.type_ == "Ready");
-        ready.unwrap().reason.clone()
-    }
-
-    fn child(&self, kind: Kind, name: &str) -> Option<Value> {
-        let mut children = self.observed.children.iter();
-        let child = children.find(|object| object.name() == ObjectName::new(kind, name));
-        child.map(|object| object.to_value().unwrap())
+    fn answers(&mut self, reading: CacheReading) {
+        self.observed.snapshots.valkey = Some(answer(reading, self.now));
     }
 
     fn phase(&self) -> Option<FormationPhase> {
-        let formation = self.cache.status.as_ref()?.formation.as_ref()?;
+        let formation = self.tier.status.as_ref()?.formation.as_ref()?;
         Some(formation.phase)
     }
 }
@@ -241,17 +152,17 @@ fn a_formation_is_recorded_before_its_first_command() {
 fn a_formed_cache_gets_no_further_writes_or_commands() {
     let mut simulation = Simulation::complete();
     assert_eq!(simulation.phase(), Some(FormationPhase::Formed));
-    let (before, status) = (simulation.writes, simulation.cache.status.clone());
+    let (before, status) = (simulation.writes, simulation.tier.status.clone());
     let plan = simulation.pass();
     assert_eq!((plan.actions, simulation.writes), (Vec::new(), before));
-    assert_eq!(simulation.cache.status, status);
+    assert_eq!(simulation.tier.status, status);
 }
 
 #[test]
 fn a_cache_that_has_lost_its_status_and_its_pods_keeps_all_nodes() {
     let mut simulation = Simulation::complete();
     let nodes = simulation.stateful_sets();
-    simulation.cache.status = None;
+    simulation.tier.status = None;
     simulation.observed.pods.clear();
     simulation.observed.snapshots = Snapshots::default();
     for _ in 0..3 {
@@ -263,7 +174,7 @@ fn a_cache_that_has_lost_its_status_and_its_pods_keeps_all_nodes() {
 #[test]
 fn a_new_configuration_restarts_one_node_at_a_time_of_a_complete_cache() {
     let mut simulation = Simulation::complete();
-    simulation.cache.spec.valkey.memory = Some(Quantity::new("64Mi"));
+    simulation.tier.spec.valkey.memory = Some(Quantity::new("64Mi"));
     for shard in 0..3 {
         assert_eq!(updated(&simulation.pass()), [format!("cache-{shard}-1")]);
     }
@@ -282,7 +193,7 @@ fn a_new_configuration_restarts_one_node_at_a_time_of_a_complete_cache() {
     }
     assert!(updated(&simulation.pass()).is_empty());
 
-    simulation.cache.spec.valkey.memory = Some(Quantity::new("96Mi"));
+    simulation.tier.spec.valkey.memory = Some(Quantity::new("96Mi"));
     let mut reading = complete();
     reading.nodes.get_mut("cache-2-1-0").unwrap().state = State::Unreachable("refused".to_owned());
     simulation.answers(reading);
@@ -293,9 +204,9 @@ fn a_new_configuration_restarts_one_node_at_a_time_of_a_complete_cache() {
 fn a_removed_option_also_restarts_one_node_at_a_time() {
     let mut simulation = Simulation::complete();
     let selector = serde_json::from_value(json!({"disk": "ssd"})).unwrap();
-    simulation.cache.spec.pods.node_selector = selector;
+    simulation.tier.spec.pods.node_selector = selector;
     restart_all(&mut simulation);
-    simulation.cache.spec.pods.node_selector.clear();
+    simulation.tier.spec.pods.node_selector.clear();
     assert_eq!(updated(&simulation.pass()), ["cache-0-0"]);
 }
 
@@ -327,39 +238,30 @@ fn refused_pods_are_reported() {
             .to_owned(),
     }];
     simulation.pass();
-    assert_eq!(simulation.ready(), Reason::QuotaExceeded.as_str());
+    assert_eq!(simulation.ready().0, Reason::QuotaExceeded);
     simulation.observed.refusals.clear();
     simulation.pass();
-    assert_eq!(simulation.ready(), Reason::Starting.as_str());
+    assert_eq!(simulation.ready().0, Reason::Starting);
 }
 
 #[test]
 fn names_that_are_too_long_for_the_nodes_are_invalid() {
     for (length, reason) in [(47, Reason::Starting), (48, Reason::InvalidSpec)] {
         let mut simulation = Simulation::new();
-        simulation.cache.metadata.name = Some("r".repeat(length));
+        simulation.tier.metadata.name = Some("r".repeat(length));
         simulation.pass();
-        assert_eq!(simulation.ready(), reason.as_str(), "{length} characters");
+        assert_eq!(simulation.ready().0, reason, "{length} characters");
     }
 }
 
 #[test]
 fn passwords_are_only_in_secrets() {
     let simulation = Simulation::complete();
-    let find = |kind, name: &str| {
-        let name = ObjectName::new(kind, name);
-        let mut children = simulation.observed.children.iter();
-        children.find(|object| object.name() == name).unwrap()
-    };
-    let Object::Secret(auth) = find(Kind::Secret, "cache-auth") else {
-        panic!("not a Secret");
-    };
-    let Object::ConfigMap(config) = find(Kind::ConfigMap, "cache-config") else {
-        panic!("not a ConfigMap");
-    };
-    let text = format!("{:?}", config.data);
-    for value in auth.data.as_ref().unwrap().values() {
-        assert!(!text.contains(std::str::from_utf8(&value.0).unwrap()));
+    let config = simulation.child(Kind::ConfigMap, "cache-config").unwrap();
+    let auth = simulation.child(Kind::Secret, "cache-auth").unwrap();
+    for key in auth["data"].as_object().unwrap().keys() {
+        let password = simulation.secret("cache-auth", key);
+        assert!(!config.to_string().contains(&password));
     }
 }
 
@@ -373,17 +275,15 @@ fn writes_that_fail_on_a_full_volume_are_reported() {
     view.writes_fail = true;
     simulation.answers(reading);
     simulation.pass();
-    assert_eq!(simulation.ready(), Reason::DiskFull.as_str());
+    assert_eq!(simulation.ready().0, Reason::DiskFull);
 }
 
 #[test]
 fn more_memory_for_an_existing_volume_is_a_warning() {
     let mut simulation = Simulation::complete();
-    simulation.cache.spec.valkey.memory = Some(Quantity::new("4Gi"));
+    simulation.tier.spec.valkey.memory = Some(Quantity::new("4Gi"));
     restart_all(&mut simulation);
-    assert_eq!(simulation.ready(), Reason::Available.as_str());
-    let status = simulation.cache.status.as_ref().unwrap();
-    let ready = status.conditions.iter().find(|it| it.type_ == "Ready");
-    let message = &ready.unwrap().message;
+    assert_eq!(simulation.ready().0, Reason::Available);
+    let message = simulation.ready().1;
     assert!(message.contains("`storage` (1Gi)"), "{message}");
 }

@@ -19,4 +19,6 @@ mod platform;
 mod programs;
 mod released;
 mod render;
+mod tier;
 mod toy;
+mod volumes;

@@ -9,8 +9,8 @@ use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
 use orlop_plan::{
-    Action, Answer, Entropy, Images, Kind, Object, ObjectName, Observed, Owner, Plan, Reconcile,
-    Reconciler, Settings, Snapshot, Snapshots, Sources, ValkeyNode, Write,
+    Action, Answer, Entropy, Images, Kind, Object, ObjectName, Observed, Owner, Plan, RabbitMqTask,
+    Reconcile, Reconciler, Settings, Snapshot, Snapshots, Sources, ValkeyNode, Write,
     broker::{
         BrokerReading, History, QueueStatistics,
         reading::{Queue, User},
@@ -232,7 +232,8 @@ impl ReleasedCluster {
 
     fn perform(&mut self, action: Action) {
         match action {
-            Action::RabbitMq { source, action } => {
+            Action::RabbitMq(task) => {
+                let RabbitMqTask { source, action } = *task;
                 let reading = self.brokers.get_mut(tier_of(&source.host)).unwrap();
                 execute(reading, action);
             }

@@ -230,6 +230,41 @@ fn errors_that_workers_report_are_in_the_status() {
 }
 
 #[test]
+fn errors_during_the_start_of_the_broker_are_no_fault_of_the_pool() {
+    let mut simulation = SimulatedPool::idle();
+    simulation.now += SignedDuration::from_secs(1);
+    simulation.set_queue_statistics(200, 0, None);
+    simulation.settle();
+    let since = simulation.now;
+    for (of_broker, later_secs, expected) in [
+        ("Starting", 60, Reason::DependencyNotReady),
+        ("Progressing", 60, Reason::DependencyNotReady),
+        ("Available", 5, Reason::DependencyNotReady),
+        ("Available", 60, Reason::QueueMissing),
+    ] {
+        let status = json!({"conditions": [{
+            "type": "Ready", "status": "Unknown", "reason": of_broker, "message": "",
+            "lastTransitionTime": since,
+        }]});
+        simulation.observed.brokers[0].status = serde_json::from_value(status).unwrap();
+        simulation.now = since + SignedDuration::from_secs(later_secs);
+        simulation.set_worker_statistics(WorkerStats {
+            last_error: Some(BrokerError {
+                kind: BrokerErrorKind::QueueMissing,
+                message: "no queue".to_owned(),
+            }),
+            ..statistics()
+        });
+        simulation.settle();
+        assert_eq!(
+            simulation.ready().1,
+            expected,
+            "{of_broker}, {later_secs} s"
+        );
+    }
+}
+
+#[test]
 fn a_pool_is_ready_again_when_its_handler_is_repaired() {
     let after_failures = |in_a_row, ago_millis| WorkerStats {
         handler_failure: Some(HandlerFailure {

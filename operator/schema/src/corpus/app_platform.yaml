@@ -38,6 +38,7 @@ spec:
       image: registry.example/shop/postgres:17
       version: "17"
       storage: 2Gi
+      storageClassName: fast
       resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
     imagePullSecrets: [{name: registry}]
     tolerations:
@@ -58,6 +59,7 @@ spec:
       replicasPerShard: 1
       memory: 64Mi
       storage: 2Gi
+      storageClassName: fast
       evictionPolicy: AllKeysLru
       resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
     proxy:
@@ -86,6 +88,7 @@ spec:
       image: registry.example/shop/rabbitmq:4.3
       nodes: 1
       storage: 2Gi
+      storageClassName: fast
       resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
       queues:
       - name: emails

@@ -11,6 +11,7 @@ spec:
     image: registry.example/shop/rabbitmq:4.3
     nodes: 1
     storage: 2Gi
+    storageClassName: fast
     resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
     queues:
     - name: emails

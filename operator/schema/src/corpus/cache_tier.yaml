@@ -12,6 +12,7 @@ spec:
     replicasPerShard: 1
     memory: 64Mi
     storage: 2Gi
+    storageClassName: fast
     evictionPolicy: AllKeysLru
     resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
   proxy:

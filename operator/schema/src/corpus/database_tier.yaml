@@ -11,6 +11,7 @@ spec:
     image: registry.example/shop/postgres:17
     version: "17"
     storage: 2Gi
+    storageClassName: fast
     resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
   imagePullSecrets: [{name: registry}]
   tolerations:

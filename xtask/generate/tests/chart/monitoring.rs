@@ -22,15 +22,15 @@ const SOURCES: [(&str, &[&str]); 13] = [
     ("operator/controller/src/gauges.rs", &[""]),
     ("operator/controller/src/gauges/status.rs", &[""]),
     (
-        "operator/controller/src/rabbitmq/metrics.rs",
+        "operator/controller/src/protocols/rabbitmq/metrics.rs",
         &["rabbitmq_detailed_"],
     ),
     (
-        "operator/controller/src/statistics/postgres.rs",
+        "operator/controller/src/protocols/postgres.rs",
         &["orlop_postgres_"],
     ),
     (
-        "operator/controller/src/statistics/valkey.rs",
+        "operator/controller/src/protocols/valkey/statistics.rs",
         &["orlop_valkey_"],
     ),
     ("runtime-services/api/src/metrics.rs", &[""]),

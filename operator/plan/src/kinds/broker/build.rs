@@ -8,7 +8,7 @@ use k8s_openapi::{
         ConfigMap, EnvVar, EnvVarSource, ObjectFieldSelector, Probe, Secret, SecretKeySelector,
         Service, ServicePort, ServiceSpec, TCPSocketAction,
     },
-    apimachinery::pkg::{api::resource::Quantity, util::intstr::IntOrString},
+    apimachinery::pkg::util::intstr::IntOrString,
 };
 use orlop_contract::queue::{AMQP_PORT, APP_USER, MANAGEMENT_PORT, PROMETHEUS_PORT, VHOST};
 
@@ -98,21 +98,27 @@ pub(super) fn keep_rendering(
         ..broker.clone()
     };
     tier::choose(broker.clone(), observed, as_existing, |broker| {
-        vec![nodes(broker, credentials).stateful_set(&broker.tier)]
+        vec![nodes(broker, credentials, observed).stateful_set(&broker.tier)]
     })
 }
 
 /// All objects in the order in which they are applied. Referenced objects come first.
-pub(super) fn objects(broker: &ValidatedBroker, credentials: &BrokerCredentials) -> Vec<Object> {
+pub(super) fn objects(
+    broker: &ValidatedBroker,
+    credentials: &BrokerCredentials,
+    observed: &Observed,
+) -> Vec<Object> {
     let BrokerCredentials(all) = credentials;
     vec![
         all.auth(&broker.tier, BTreeMap::new()).into(),
         definitions(broker, credentials).into(),
         binding(broker, all).into(),
-        config_map(broker).into(),
+        config_map(broker, observed).into(),
         nodes_service(broker).into(),
         service(broker).into(),
-        nodes(broker, credentials).stateful_set(&broker.tier).into(),
+        nodes(broker, credentials, observed)
+            .stateful_set(&broker.tier)
+            .into(),
     ]
 }
 
@@ -161,7 +167,14 @@ fn binding(broker: &ValidatedBroker, credentials: &Credentials) -> Secret {
     tier::binding(&broker.tier, entries.into())
 }
 
-fn config_map(broker: &ValidatedBroker) -> ConfigMap {
+/// A node reads these files at its start. Its limits follow the size that its volume has, because
+/// limits for a size that it never gets would block all publishers.
+fn config_map(broker: &ValidatedBroker, observed: &Observed) -> ConfigMap {
+    let reached = broker.volumes.reached(observed).size.units();
+    let broker = &ValidatedBroker {
+        disk: reached.unwrap_or(broker.disk),
+        ..broker.clone()
+    };
     ConfigMap {
         metadata: broker.tier.metadata(broker.tier.object_name("config")),
         data: Some(config::files(broker)),
@@ -212,7 +225,11 @@ fn service_ports() -> Vec<ServicePort> {
     PORTS.into_iter().map(port).collect()
 }
 
-fn nodes<'a>(broker: &'a ValidatedBroker, credentials: &BrokerCredentials) -> DataNodes<'a> {
+fn nodes<'a>(
+    broker: &'a ValidatedBroker,
+    credentials: &BrokerCredentials,
+    observed: &Observed,
+) -> DataNodes<'a> {
     DataNodes {
         name: broker.tier.name.clone(),
         extra_labels: BTreeMap::new(),
@@ -227,7 +244,7 @@ fn nodes<'a>(broker: &'a ValidatedBroker, credentials: &BrokerCredentials) -> Da
         env: env(broker),
         ports: PORTS.map(|(name, number)| (name, i32::from(number))).into(),
         data_path: DATA_PATH,
-        storage: Quantity(broker.storage.to_string()),
+        storage: broker.volumes.template(&broker.tier.name, observed),
         shared_memory: None,
         mounted: vec![
             Mounted::config_map(broker.tier.object_name("config"), CONFIG_PATH),

@@ -4,6 +4,7 @@ pub mod action;
 mod build;
 mod config;
 mod counts;
+pub(crate) mod protocol;
 pub mod reading;
 mod status;
 mod topology;
@@ -28,8 +29,8 @@ use self::{
     validate::ValidatedBroker,
 };
 use crate::{
-    Invalid, Kind, Observed, Password, RabbitMqSource, Reconcile, Report, Settings, Sources,
-    Writes, kinds::service,
+    Invalid, Kind, ObjectName, Observed, Password, RabbitMqSource, RabbitMqTask, Reconcile, Report,
+    Settings, Sources, Writes, kinds::service,
 };
 
 impl Reconcile for BrokerTier {
@@ -51,6 +52,11 @@ impl Reconcile for BrokerTier {
         build::secrets(&broker.tier.name)
     }
 
+    fn configuration(broker: &ValidatedBroker, observed: &Observed) -> Vec<ObjectName> {
+        let pods = (0..broker.nodes).map(|node| format!("{}-{node}", broker.tier.name));
+        broker.volumes.claims(pods, observed)
+    }
+
     fn sources(broker: &ValidatedBroker, observed: &Observed) -> Sources {
         Sources {
             rabbitmq: source(broker, observed),
@@ -66,9 +72,17 @@ impl Reconcile for BrokerTier {
     ) -> Report<BrokerTierStatus> {
         let credentials = BrokerCredentials::of(broker, observed);
         let broker = &build::keep_rendering(broker, &credentials, observed);
-        let objects = build::objects(broker, &credentials);
-        let writes = Writes::new(objects, [], recorded, observed);
+        let objects = build::objects(broker, &credentials, observed);
+        let mut writes = Writes::new(objects, [], recorded, observed);
         let difference = difference(broker, &credentials, observed, now);
+        let actions = difference.as_ref().map(|it| actions(broker, observed, it));
+        let actions = actions.unwrap_or_default();
+        // A refused write stops the commands of its pass, and an expansion may be refused for ever.
+        if actions.is_empty() {
+            writes
+                .list
+                .extend(broker.volumes.writes(&broker.tier, observed));
+        }
         let snapshot = observed.snapshots.rabbitmq.as_ref();
         let counts = Counts::recorded(recorded);
         let (counts, count_at) = match snapshot.and_then(|snapshot| snapshot.recent(now)) {
@@ -87,10 +101,7 @@ impl Reconcile for BrokerTier {
         let wake_at = view.wake_at(readiness.as_ref(), recorded);
         Report {
             wake_at: wake_at.into_iter().chain(count_at).min(),
-            actions: difference
-                .as_ref()
-                .map(|difference| actions(broker, observed, difference))
-                .unwrap_or_default(),
+            actions,
             ..Report::new(view.status(recorded), readiness, writes)
         }
     }
@@ -116,13 +127,13 @@ fn actions(
     let Some(source) = source(broker, observed) else {
         return Vec::new();
     };
-    let actions = difference.actions.iter().cloned();
-    actions
-        .map(|action| crate::Action::RabbitMq {
+    let task = |action: &Action| {
+        crate::Action::RabbitMq(Box::new(RabbitMqTask {
             source: source.clone(),
-            action,
-        })
-        .collect()
+            action: action.clone(),
+        }))
+    };
+    difference.actions.iter().map(task).collect()
 }
 
 /// `None` until the credentials are stored: before that, each pass generates others.

@@ -46,6 +46,7 @@ impl View<'_> {
             undeclared_queues,
             counted_at,
         } = self.counts.clone();
+        let reached = broker.volumes.reached(self.observed);
         BrokerTierStatus {
             queues: self.queues(recorded),
             dead_letters,
@@ -57,7 +58,8 @@ impl View<'_> {
             effective: Some(EffectiveBroker {
                 image: broker.image.clone(),
                 nodes: broker.nodes,
-                storage: broker.storage.clone(),
+                storage: reached.size,
+                storage_class_name: reached.class,
                 deletion: broker.tier.deletion,
             }),
             ..BrokerTierStatus::default()
@@ -82,7 +84,8 @@ impl View<'_> {
         if let Some(Cause { reason, message }) =
             diagnosis::diagnose(None, &pods, self.observed, self.now)
         {
-            return Some(self.cause(reason, message));
+            let cause = self.cause(reason, message);
+            return Some(self.broker.volumes.explain(cause, self.observed));
         }
         let (ready, nodes) = (self.ready(), self.broker.nodes);
         if ready < nodes {
@@ -163,12 +166,13 @@ impl View<'_> {
         let warning = counts::warning(&counts.dead_letters, &counts.undeclared_queues);
         let warning = warning.map(|warning| format!("; {warning}"));
         Readiness::available(format!(
-            "{} of {} nodes are ready, queues declared: {}{}{}",
+            "{} of {} nodes are ready, queues declared: {}{}{}{}",
             self.ready(),
             self.broker.nodes,
             self.broker.queues.len(),
             undeclared(&difference.undeclared),
-            warning.unwrap_or_default()
+            warning.unwrap_or_default(),
+            self.broker.volumes.remarks(self.observed)
         ))
     }
 

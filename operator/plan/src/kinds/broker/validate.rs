@@ -13,7 +13,7 @@ use super::topology::DeclaredQueue;
 use crate::{
     Invalid, Settings,
     engine::validation::{bounded, image},
-    kinds::tier::{Rendering, Tier, older_default},
+    kinds::tier::{Rendering, Storage, Tier, Volumes, older_default},
 };
 
 /// A validated BrokerTier.
@@ -25,8 +25,8 @@ pub struct ValidatedBroker {
     pub(super) existing_image: Option<String>,
     pub(super) rendering: Rendering,
     pub(super) nodes: i32,
-    pub(super) storage: Quantity,
-    /// Size of a node's volume in bytes.
+    pub(super) volumes: Volumes,
+    /// Size of a node's volume in bytes, from which its limits follow.
     pub(super) disk: u64,
     pub(super) resources: Resources,
     /// Memory of a node in bytes.
@@ -58,7 +58,12 @@ pub(super) fn validate(
     )?;
     let recorded = object.status.as_ref();
     let recorded = recorded.and_then(|status| status.effective.as_ref());
-    let storage = rabbitmq.storage();
+    let volumes = Volumes::new(
+        rabbitmq.storage.as_ref(),
+        &Quantity::new(RabbitMq::DEFAULT_STORAGE),
+        rabbitmq.storage_class_name.as_ref(),
+        recorded.map(|it| Storage::new(&it.storage, it.storage_class_name.as_ref())),
+    );
     let resources = rabbitmq.resources.clone();
     let resources = resources.unwrap_or_else(default_resources);
     Ok(ValidatedBroker {
@@ -69,8 +74,8 @@ pub(super) fn validate(
         image,
         rendering: Rendering::NEWEST,
         nodes: rabbitmq.nodes(),
-        disk: bytes(&storage, "spec.rabbitmq.storage")?,
-        storage,
+        disk: bytes(volumes.size(), "spec.rabbitmq.storage")?,
+        volumes,
         memory: bytes(&memory(&resources), "spec.rabbitmq.resources")?,
         resources,
         pods: object.spec.pods.clone(),

@@ -14,7 +14,6 @@ use k8s_openapi::{
         policy::v1::PodDisruptionBudget,
     },
     apimachinery::pkg::{
-        api::resource::Quantity,
         apis::meta::v1::{LabelSelector, LabelSelectorRequirement},
         util::intstr::IntOrString,
     },
@@ -30,7 +29,6 @@ use super::{
     shape::ZoneRule,
     sizes,
     validate::ValidatedCache,
-    volumes,
 };
 use crate::{
     Object, Observed,
@@ -154,8 +152,9 @@ fn stateful_sets(
         config::replication(&passwords),
     ]));
     let stateful_set = |&(shard, index): &(u16, u16)| {
-        let storage =
-            volumes::template_size(cache, &cache.shape.stateful_set(shard, index), observed);
+        let storage = cache
+            .volumes
+            .template(&cache.shape.stateful_set(shard, index), observed);
         node(cache, (shard, index), storage, config.clone()).stateful_set(&cache.tier)
     };
     nodes.iter().map(stateful_set).collect()
@@ -297,7 +296,7 @@ fn disruption_budget(cache: &ValidatedCache) -> PodDisruptionBudget {
 fn node(
     cache: &ValidatedCache,
     (shard, index): (u16, u16),
-    storage: Quantity,
+    storage: tier::Storage,
     config: String,
 ) -> DataNodes<'_> {
     let default_resources = || sizes::resources(cache.memory, cache.rendering);

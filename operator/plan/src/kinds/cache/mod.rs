@@ -12,6 +12,7 @@ mod formation;
 pub mod machine;
 pub mod moves;
 pub mod placement;
+pub(crate) mod protocol;
 mod proxy;
 pub mod reading;
 mod resizing;
@@ -21,7 +22,6 @@ pub mod slots;
 mod status;
 mod validate;
 mod verification;
-mod volumes;
 mod workloads;
 
 use jiff::Timestamp;
@@ -33,7 +33,9 @@ pub use cause::CacheCause;
 pub use machine::{Step, is_still_due, step};
 pub use proxy::proxy_selector;
 pub use reading::CacheReading;
-pub use shape::{Formation, Promotion, Restarts, Shape, Size, ZoneRule};
+pub use shape::{Formation, Promotion, Shape, Size, ZoneRule};
+
+pub use crate::kinds::tier::restarts::Restarts;
 
 use self::{
     build::CacheCredentials,
@@ -46,7 +48,7 @@ use crate::{
     Invalid, Kind, ObjectName, Observed, Password, Reconcile, Report, Settings, Sources,
     ValkeyNode, ValkeySource, ValkeyTask, Writes,
     engine::{present_reason, soon},
-    kinds::tier,
+    kinds::tier::{self, restarts},
 };
 
 /// Label that the API server copies from a node to its pods (KEP-4742).
@@ -78,7 +80,9 @@ impl Reconcile for CacheTier {
     }
 
     fn configuration(cache: &ValidatedCache, observed: &Observed) -> Vec<ObjectName> {
-        volumes::claims(cache, observed)
+        cache
+            .volumes
+            .claims(workloads::pods(cache, observed), observed)
     }
 
     fn sources(cache: &ValidatedCache, observed: &Observed) -> Sources {
@@ -105,7 +109,7 @@ impl Reconcile for CacheTier {
         };
         let without_removals = writes(false);
         let shape = Shape {
-            restarts: workloads::restarts(&without_removals, observed),
+            restarts: restarts::of(&without_removals, observed),
             ..cache.shape.clone()
         };
 
@@ -121,10 +125,12 @@ impl Reconcile for CacheTier {
             without_removals
         };
         let restart = step.and_then(|step| step.restart.as_deref());
-        workloads::delay_restarts(&mut writes, restart, observed);
+        restarts::delay(&mut writes, restart, observed);
         // A refused write stops the commands of its pass, and an expansion may be refused for ever.
-        if step.is_some_and(|step| step.actions.is_empty()) {
-            writes.list.extend(volumes::expansions(cache, observed));
+        if step.is_none_or(|step| step.actions.is_empty()) {
+            writes
+                .list
+                .extend(cache.volumes.writes(&cache.tier, observed));
         }
 
         let view = View {
@@ -172,7 +178,7 @@ fn source(cache: &ValidatedCache, observed: &Observed) -> Option<ValkeySource> {
     observed.get(Kind::Secret, &cache.tier.object_name("auth"))?;
     let credentials = CacheCredentials::of(cache, observed);
     let nodes = workloads::pods(cache, observed).into_iter().map(|name| {
-        let pod = workloads::pod(observed, &name);
+        let pod = restarts::pod(observed, &name);
         ValkeyNode {
             address: pod.and_then(address),
             zone: pod.and_then(|pod| pod.metadata.labels.as_ref()?.get(ZONE_LABEL).cloned()),

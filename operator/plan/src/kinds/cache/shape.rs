@@ -1,6 +1,8 @@
 //! Desired shape of a cache, and the decisions of its formation.
 
-use std::{collections::BTreeSet, fmt};
+use std::fmt;
+
+use super::Restarts;
 
 /// Desired shape of a cluster. Each node belongs to one shard for ever, as primary or as replica,
 /// and its name contains the shard.
@@ -22,15 +24,6 @@ pub struct Shape {
 pub struct Size {
     pub shards: u16,
     pub replicas_per_shard: u16,
-}
-
-/// Nodes whose pods must be replaced.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Restarts {
-    /// Pods whose StatefulSets do not have the wanted template yet.
-    pub outdated: BTreeSet<String>,
-    /// Whether a StatefulSet is replacing its pod.
-    pub is_running: bool,
 }
 
 /// How primaries are distributed over zones. The nodes of one shard are always in different zones.

@@ -6,7 +6,10 @@ use orlop_crds::{
     pod::{Amounts, Resources},
 };
 
-use crate::{Invalid, kinds::tier::Rendering};
+use crate::{
+    Invalid,
+    kinds::tier::{Rendering, Storage, Volumes},
+};
 
 const MIB: u64 = 1 << 20;
 
@@ -23,38 +26,37 @@ const REWRITE_MIN: u64 = 64 * MIB;
 /// A smaller buffer would disconnect replicas during an ordinary burst of writes.
 const REPLICA_BUFFER_MIN: u64 = 64 * MIB;
 
-/// Size of each node's volume. `recorded`: values in the status of an existing cache.
+/// The volumes of the nodes. `recorded`: values in the status of an existing cache. Not every storage
+/// class can expand volumes, so the default size follows `memory` only for a new cache.
 ///
 /// # Errors
 /// When the declared size is too small for a new cache.
-pub(super) fn storage(
+pub(super) fn volumes(
     declared: &Valkey,
     memory: u64,
     recorded: Option<&EffectiveCache>,
-) -> Result<Quantity, Invalid> {
-    let invalid = |message: String| Invalid::new("spec.valkey.storage", message);
+) -> Result<Volumes, Invalid> {
     let needed = memory.saturating_mul(VOLUME_FACTOR);
-    match (&declared.storage, recorded) {
-        (Some(storage), Some(recorded)) if storage.units() > recorded.storage.units() => {
-            Ok(storage.clone())
-        }
-        // Volumes cannot shrink, and a rollback of the spec must not stop the repairs of the cache.
-        // Not every storage class can expand volumes, so the default does not follow `memory`.
-        (_, Some(recorded)) => Ok(recorded.storage.clone()),
-        (Some(storage), None) if storage.units() < Some(needed) => Err(invalid(format!(
+    let is_small = |size: &Quantity| size.units() < Some(needed);
+    let size = declared.storage.as_ref();
+    if recorded.is_none() && size.is_some_and(is_small) {
+        let message = format!(
             "must be at least {}, which is {VOLUME_FACTOR} times `spec.valkey.memory`",
             mebibytes(needed)
-        ))),
-        (Some(storage), None) => Ok(storage.clone()),
-        (None, None) => {
-            let default = Quantity::new(Valkey::DEFAULT_STORAGE);
-            Ok(if default.units() < Some(needed) {
-                mebibytes(needed)
-            } else {
-                default
-            })
-        }
+        );
+        return Err(Invalid::new("spec.valkey.storage", message));
     }
+    let mut default = Quantity::new(Valkey::DEFAULT_STORAGE);
+    if is_small(&default) {
+        default = mebibytes(needed);
+    }
+    let recorded = recorded.map(|it| Storage::new(&it.storage, it.storage_class_name.as_ref()));
+    Ok(Volumes::new(
+        size,
+        &default,
+        declared.storage_class_name.as_ref(),
+        recorded,
+    ))
 }
 
 /// A warning for an existing cache whose volume is too small for its memory.
@@ -121,6 +123,14 @@ mod tests {
         }
     }
 
+    fn storage(
+        declared: &Valkey,
+        memory: u64,
+        recorded: Option<&EffectiveCache>,
+    ) -> Result<Quantity, Invalid> {
+        Ok(volumes(declared, memory, recorded)?.size().clone())
+    }
+
     fn recorded(storage: &str) -> EffectiveCache {
         EffectiveCache {
             image: "valkey:9".to_owned(),
@@ -129,6 +139,7 @@ mod tests {
             proxy_replicas: None,
             memory: Quantity::new("4Gi"),
             storage: Quantity::new(storage),
+            storage_class_name: None,
             eviction_policy: EvictionPolicy::NoEviction,
             zone_majority: ZoneMajority::Refuse,
             deletion: DeletionPolicy::Keep,

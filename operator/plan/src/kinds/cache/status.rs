@@ -16,10 +16,10 @@ use super::{
     shape::{Formation, Size},
     sizes,
     validate::ValidatedCache,
-    volumes, workloads,
 };
 use crate::{
     Observed, Readiness,
+    kinds::tier::restarts,
     kube::diagnosis::{self, Cause},
 };
 
@@ -73,7 +73,12 @@ impl View<'_> {
 
     /// The wanted values, except for sizes that are not reached yet.
     fn effective(&self, recorded: Option<&CacheTierStatus>) -> EffectiveCache {
-        let mut effective = self.cache.effective.clone();
+        let reached = self.cache.volumes.reached(self.observed);
+        let mut effective = EffectiveCache {
+            storage: reached.size,
+            storage_class_name: reached.class,
+            ..self.cache.effective.clone()
+        };
         let Some(recorded) = recorded.and_then(|status| status.effective.as_ref()) else {
             return effective;
         };
@@ -81,10 +86,6 @@ impl View<'_> {
         if self.cache.formation.is_some() && !is_complete {
             effective.shards = recorded.shards;
             effective.replicas_per_shard = recorded.replicas_per_shard;
-        }
-        // A size that the storage class refuses can be taken back.
-        if !volumes::are_expanded(self.cache, self.observed) {
-            effective.storage = recorded.storage.clone();
         }
         effective
     }
@@ -98,7 +99,8 @@ impl View<'_> {
         let pods = self.node_pods();
         let of_pods = diagnosis::diagnose(None, &pods, self.observed, self.now);
         if let Some(Cause { reason, message }) = of_pods {
-            return Some(self.cache.tier.cause(reason, message).into());
+            let cause = self.cache.tier.cause(reason, message);
+            return Some(self.cache.volumes.explain(cause, self.observed).into());
         }
         if let Some((step, cause)) = step.and_then(|step| Some((step, step.cause.as_ref()?))) {
             let formation = step.formation.as_ref();
@@ -160,7 +162,7 @@ impl View<'_> {
         let name = |(shard, index)| self.cache.shape.pod(shard, index);
         let names = self.size().positions().map(name);
         names
-            .filter_map(|name| workloads::pod(self.observed, &name))
+            .filter_map(|name| restarts::pod(self.observed, &name))
             .collect()
     }
 
@@ -186,15 +188,13 @@ impl View<'_> {
     fn available(&self) -> Readiness {
         let shape = &self.cache.shape;
         let warning = sizes::volume_warning(&self.cache.effective, self.cache.memory);
-        let storage = &self.cache.effective.storage;
-        let larger = format!("volumes cannot shrink, so they keep {storage}");
-        let warning = warning.or(self.cache.keeps_larger_volumes.then_some(larger));
         let warning = warning.map(|warning| format!("; {warning}"));
         Readiness::available(format!(
-            "{} shards with {} replicas each hold all slots{}",
+            "{} shards with {} replicas each hold all slots{}{}",
             shape.size.shards,
             shape.size.replicas_per_shard,
-            warning.unwrap_or_default()
+            warning.unwrap_or_default(),
+            self.cache.volumes.remarks(self.observed)
         ))
     }
 

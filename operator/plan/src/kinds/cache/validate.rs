@@ -7,15 +7,15 @@ use orlop_crds::{
 };
 
 use super::{
-    FAILOVER_ANNOTATION,
+    FAILOVER_ANNOTATION, Restarts,
     proxy::{self, Proxy},
-    shape::{Formation, Promotion, Restarts, Shape, Size, ZoneRule},
+    shape::{Formation, Promotion, Shape, Size, ZoneRule},
     sizes,
 };
 use crate::{
     Invalid, Settings,
     engine::validation::{bounded, image, object_name},
-    kinds::tier::{Rendering, Tier, older_default},
+    kinds::tier::{Rendering, Tier, Volumes, older_default},
 };
 
 /// A validated CacheTier.
@@ -28,8 +28,7 @@ pub struct ValidatedCache {
     /// Whether the slots are to be distributed over another number of shards.
     pub(super) is_resharding: bool,
     pub(super) proxy: Option<Proxy>,
-    /// Whether the spec has a smaller `storage` than the existing volumes.
-    pub(super) keeps_larger_volumes: bool,
+    pub(super) volumes: Volumes,
     /// The wanted values. The status has them once they are reached.
     pub(super) effective: EffectiveCache,
     /// Image of the existing pods, if it is an older default.
@@ -62,7 +61,7 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Valida
         .ok_or_else(|| Invalid::new("spec.valkey.memory", "must be a positive amount of bytes"))?;
     let recorded = object.status.as_ref();
     let recorded = recorded.and_then(|status| status.effective.as_ref());
-    let storage = sizes::storage(valkey, memory, recorded)?;
+    let volumes = sizes::volumes(valkey, memory, recorded)?;
     let existing_image = recorded
         .filter(|_| valkey.image.is_none())
         .and_then(|recorded| older_default(&recorded.image, &image));
@@ -89,21 +88,19 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Valida
         formation: object.status.as_ref().and_then(formation),
         is_resharding: recorded.is_some_and(|recorded| recorded.shards != valkey.shards()),
         proxy,
-        keeps_larger_volumes: valkey
-            .storage
-            .as_ref()
-            .is_some_and(|it| it.units() < storage.units()),
         effective: EffectiveCache {
             image,
             shards: valkey.shards(),
             replicas_per_shard: valkey.replicas_per_shard(),
             proxy_replicas: proxy::applies(object, settings).then_some(proxy_replicas),
             memory: valkey.memory(),
-            storage,
+            storage: volumes.size().clone(),
+            storage_class_name: valkey.storage_class_name.clone(),
             eviction_policy: valkey.eviction_policy(),
             zone_majority,
             deletion: tier.deletion,
         },
+        volumes,
         existing_image,
         rendering: Rendering::NEWEST,
         tier,

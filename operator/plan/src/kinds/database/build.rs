@@ -21,7 +21,7 @@ use super::{
 use crate::{
     Object, Observed,
     engine::diff,
-    kinds::tier::{self, Credential, Credentials, DataNodes, Mounted, Rendering, Tier},
+    kinds::tier::{self, Credential, Credentials, DataNodes, Mounted, Rendering, Storage, Tier},
 };
 
 /// Suffixes of the object names.
@@ -157,7 +157,10 @@ fn of_postgres(
 ) -> Vec<Object> {
     let tier = &database.tier;
     let credentials = Credentials::of(tier, &CREDENTIALS, observed);
-    let stateful_set = |rendering| stateful_set(tier, postgres, &credentials, rendering);
+    let template = postgres.volumes.template(&tier.name, observed);
+    let reached = postgres.volumes.reached(observed);
+    let stateful_set =
+        |rendering| stateful_set(tier, postgres, &credentials, template.clone(), rendering);
     let rendering = tier::choose(
         Rendering::NEWEST,
         observed,
@@ -167,7 +170,7 @@ fn of_postgres(
     vec![
         credentials.auth(tier, BTreeMap::new()).into(),
         statements(tier, &credentials).into(),
-        config_map(tier, postgres, rendering).into(),
+        config_map(tier, postgres, &reached, rendering).into(),
         headless(tier).into(),
         service(tier).into(),
         stateful_set(rendering).into(),
@@ -200,11 +203,16 @@ fn statements(tier: &Tier, credentials: &Credentials) -> Secret {
     }
 }
 
-fn config_map(tier: &Tier, postgres: &ValidatedPostgres, rendering: Rendering) -> ConfigMap {
+fn config_map(
+    tier: &Tier,
+    postgres: &ValidatedPostgres,
+    storage: &Storage,
+    rendering: Rendering,
+) -> ConfigMap {
     let data = [
         (
             "postgresql.conf",
-            settings::postgresql_conf(postgres, rendering),
+            settings::postgresql_conf(postgres, &storage.size, rendering),
         ),
         ("pg_hba.conf", settings::PG_HBA.to_owned()),
     ];
@@ -257,9 +265,12 @@ fn stateful_set(
     tier: &Tier,
     postgres: &ValidatedPostgres,
     credentials: &Credentials,
+    storage: Storage,
     rendering: Rendering,
 ) -> StatefulSet {
-    let config = config_map(tier, postgres, rendering).data;
+    // With the size of the claim template, which never changes. So a larger volume restarts nothing,
+    // and the server reads the settings for it at its next start.
+    let config = config_map(tier, postgres, &storage, rendering).data;
     let shared_memory = match rendering {
         Rendering::V1 => None,
         Rendering::V2 => Some(settings::shared_memory_mib(postgres)),
@@ -278,7 +289,7 @@ fn stateful_set(
         env: env(),
         ports: vec![(PORT_NAME, i32::from(PORT))],
         data_path: VOLUME_DIR,
-        storage: Quantity(postgres.storage.to_string()),
+        storage,
         shared_memory: shared_memory.map(|mib| Quantity(format!("{mib}Mi"))),
         mounted: vec![
             Mounted::config_map(tier.object_name(CONFIG), CONFIG_DIR),

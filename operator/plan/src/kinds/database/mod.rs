@@ -44,6 +44,12 @@ impl Reconcile for DatabaseTier {
         own.into_iter().chain(external).collect()
     }
 
+    fn configuration(database: &ValidatedDatabase, observed: &Observed) -> Vec<ObjectName> {
+        let pod = database.tier.object_name("0");
+        let volumes = database.volumes();
+        volumes.map_or_else(Vec::new, |volumes| volumes.claims([pod], observed))
+    }
+
     fn plan(
         database: &ValidatedDatabase,
         recorded: Option<&DatabaseTierStatus>,
@@ -53,7 +59,10 @@ impl Reconcile for DatabaseTier {
         let DesiredObjects { objects, problem } = build::objects(database, observed);
         // An incomplete external Secret does not delete the existing binding.
         let binding = ObjectName::new(Kind::Secret, &database.tier.object_name(BINDING));
-        let writes = Writes::new(objects, [binding], recorded, observed);
+        let mut writes = Writes::new(objects, [binding], recorded, observed);
+        if let Some(volumes) = database.volumes() {
+            writes.list.extend(volumes.writes(&database.tier, observed));
+        }
         let view = View {
             database,
             observed,

@@ -1,5 +1,7 @@
 //! PostgreSQL's configuration. Its values follow from the memory and the volume.
 
+use orlop_crds::Quantity;
+
 use super::validate::ValidatedPostgres;
 use crate::kinds::tier::Rendering;
 
@@ -85,17 +87,21 @@ impl Tuning {
 
 /// Size of `/dev/shm` in MiB.
 pub(super) fn shared_memory_mib(postgres: &ValidatedPostgres) -> u64 {
-    tuning(postgres).shared_memory()
+    tuning(postgres, postgres.volumes.size()).shared_memory()
 }
 
-fn tuning(postgres: &ValidatedPostgres) -> Tuning {
-    let storage_mib = postgres.storage.units().unwrap_or_default() / MIB;
+fn tuning(postgres: &ValidatedPostgres, storage: &Quantity) -> Tuning {
+    let storage_mib = storage.units().unwrap_or_default() / MIB;
     Tuning::of(memory_mib(postgres), storage_mib)
 }
 
-/// Content of `postgresql.conf`.
-pub(super) fn postgresql_conf(postgres: &ValidatedPostgres, rendering: Rendering) -> String {
-    let settings = settings(postgres);
+/// Content of `postgresql.conf`, for a volume of the size `storage`.
+pub(super) fn postgresql_conf(
+    postgres: &ValidatedPostgres,
+    storage: &Quantity,
+    rendering: Rendering,
+) -> String {
+    let settings = settings(postgres, storage);
     match rendering {
         Rendering::V1 => settings,
         Rendering::V2 => format!(
@@ -109,7 +115,7 @@ hash_mem_multiplier = {HASH_MEM_MULTIPLIER}
     }
 }
 
-fn settings(postgres: &ValidatedPostgres) -> String {
+fn settings(postgres: &ValidatedPostgres, storage: &Quantity) -> String {
     let Tuning {
         max_connections,
         shared_buffers,
@@ -117,7 +123,7 @@ fn settings(postgres: &ValidatedPostgres) -> String {
         maintenance_work_mem,
         work_mem_kib,
         max_wal_size,
-    } = tuning(postgres);
+    } = tuning(postgres, storage);
     // PostgreSQL keeps at least two segments of 16 MiB.
     let min_wal_size = (max_wal_size / 4).max(32);
     format!(

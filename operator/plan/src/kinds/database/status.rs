@@ -30,17 +30,21 @@ impl View<'_> {
             ..DatabaseTierStatus::default()
         };
         match &database.engine {
-            Engine::Postgres(postgres) => DatabaseTierStatus {
-                summary: Some(format!("{}/1", i32::from(self.is_running()))),
-                endpoint: Some(build::own_endpoint(database)),
-                effective: Some(EffectiveDatabase {
-                    image: postgres.image.clone(),
-                    version: postgres.version,
-                    storage: postgres.storage.clone(),
-                    deletion: database.tier.deletion,
-                }),
-                ..status
-            },
+            Engine::Postgres(postgres) => {
+                let reached = postgres.volumes.reached(self.observed);
+                DatabaseTierStatus {
+                    summary: Some(format!("{}/1", i32::from(self.is_running()))),
+                    endpoint: Some(build::own_endpoint(database)),
+                    effective: Some(EffectiveDatabase {
+                        image: postgres.image.clone(),
+                        version: postgres.version,
+                        storage: reached.size,
+                        storage_class_name: reached.class,
+                        deletion: database.tier.deletion,
+                    }),
+                    ..status
+                }
+            }
             Engine::External { secret_name } => {
                 let entries = build::external(secret_name, self.observed).unwrap_or_default();
                 let entry = |key| entries.get(key).map(String::as_str);
@@ -56,10 +60,14 @@ impl View<'_> {
 
     pub(super) fn readiness(&self, problem: Option<SecretProblem>) -> Readiness {
         match &self.database.engine {
-            Engine::Postgres(_) if self.is_running() => {
-                Readiness::available("the primary accepts connections")
+            Engine::Postgres(postgres) if self.is_running() => {
+                let remarks = postgres.volumes.remarks(self.observed);
+                Readiness::available(format!("the primary accepts connections{remarks}"))
             }
-            Engine::Postgres(_) => self.pod_cause().into(),
+            Engine::Postgres(postgres) => postgres
+                .volumes
+                .explain(self.pod_cause(), self.observed)
+                .into(),
             Engine::External { secret_name } => match problem {
                 None => Readiness::available(format!("the binding follows Secret '{secret_name}'")),
                 Some(problem) => self.secret_cause(secret_name, problem).into(),

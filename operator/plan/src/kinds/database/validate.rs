@@ -6,7 +6,11 @@ use orlop_crds::{
     pod::{PodOptions, Resources},
 };
 
-use crate::{Invalid, Settings, engine::validation, kinds::tier::Tier};
+use crate::{
+    Invalid, Settings,
+    engine::validation,
+    kinds::tier::{Storage, Tier, Volumes},
+};
 
 /// A validated DatabaseTier.
 #[derive(Clone, Debug)]
@@ -14,6 +18,16 @@ pub struct ValidatedDatabase {
     pub(super) tier: Tier,
     pub(super) engine: Engine,
     pub(super) cluster_domain: String,
+}
+
+impl ValidatedDatabase {
+    /// `None` for an external database.
+    pub(super) fn volumes(&self) -> Option<&Volumes> {
+        match &self.engine {
+            Engine::Postgres(postgres) => Some(&postgres.volumes),
+            Engine::External { .. } => None,
+        }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -31,7 +45,7 @@ pub(super) enum Engine {
 pub(super) struct ValidatedPostgres {
     pub(super) image: String,
     pub(super) version: PostgresVersion,
-    pub(super) storage: Quantity,
+    pub(super) volumes: Volumes,
     pub(super) resources: Option<Resources>,
     pub(super) pods: PodOptions,
 }
@@ -80,34 +94,31 @@ fn postgres(
         image,
         version,
         storage,
+        storage_class_name,
         resources,
     } = declared;
     let default_image = fixed.map_or(&settings.images.postgres, |fixed| &fixed.image);
     let version = match (version, fixed) {
         (Some(version), Some(fixed)) if *version != fixed.version => {
-            return Err(is_fixed("version", fixed.version.as_str()));
+            let fixed = fixed.version.as_str();
+            let message =
+                format!("must stay '{fixed}': it cannot be changed once the database exists");
+            return Err(Invalid::new("spec.postgres.version", message));
         }
         (_, Some(fixed)) => fixed.version,
         (_, None) => declared.version(),
     };
-    let storage = match (storage, fixed) {
-        (Some(storage), Some(fixed)) if storage.units() != fixed.storage.units() => {
-            return Err(is_fixed("storage", fixed.storage.as_str()));
-        }
-        // A volume claim template is immutable, even for another notation of the same amount.
-        (_, Some(fixed)) => fixed.storage.clone(),
-        (_, None) => declared.storage(),
-    };
+    let volumes = Volumes::new(
+        storage.as_ref(),
+        &Quantity::new(Postgres::DEFAULT_STORAGE),
+        storage_class_name.as_ref(),
+        fixed.map(|it| Storage::new(&it.storage, it.storage_class_name.as_ref())),
+    );
     Ok(ValidatedPostgres {
         image: validation::image("spec.postgres.image", image.as_ref(), default_image)?,
         version,
-        storage,
+        volumes,
         resources: resources.clone(),
         pods: pods.clone(),
     })
-}
-
-fn is_fixed(field: &str, value: &str) -> Invalid {
-    let message = format!("must stay '{value}': it cannot be changed once the database exists");
-    Invalid::new(format!("spec.postgres.{field}"), message)
 }

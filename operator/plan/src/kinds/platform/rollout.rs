@@ -18,7 +18,7 @@ use k8s_openapi::{
 use super::{EDGE, edge, nginx, validate::ValidatedPlatform};
 use crate::{
     Object, Observed,
-    kube::{diagnosis::has_ended, labels},
+    kube::{diagnosis::has_ended, labels, metadata::label},
 };
 
 /// Time for the kubelet to report the end of a pod, after its grace period. A pod on a lost node is
@@ -107,8 +107,4 @@ fn fingerprint_of(deployment: &Deployment) -> Option<&str> {
 
 fn is_of_edge(metadata: &ObjectMeta) -> bool {
     label(metadata, labels::NAME) == Some(EDGE)
-}
-
-fn label<'a>(metadata: &'a ObjectMeta, name: &str) -> Option<&'a str> {
-    metadata.labels.as_ref()?.get(name).map(String::as_str)
 }

@@ -3,6 +3,8 @@
 mod credentials;
 mod node;
 mod rendering;
+pub(crate) mod restarts;
+mod volumes;
 
 use std::collections::BTreeMap;
 
@@ -12,6 +14,7 @@ use orlop_crds::{Reason, RootCause, tier::DeletionPolicy};
 pub(crate) use credentials::{Credential, Credentials, binding};
 pub(crate) use node::{DataNodes, Mounted};
 pub(crate) use rendering::{Rendering, choose, older_default};
+pub(crate) use volumes::{Storage, Volumes};
 
 use crate::{
     engine::{

@@ -13,7 +13,7 @@ use k8s_openapi::{
             Affinity, ConfigMapVolumeSource, Container, ContainerPort, EmptyDirVolumeSource,
             EnvVar, PersistentVolumeClaim, PersistentVolumeClaimSpec, PodSecurityContext, PodSpec,
             PodTemplateSpec, Probe, SecretVolumeSource, SecurityContext, TopologySpreadConstraint,
-            Volume, VolumeMount, VolumeResourceRequirements,
+            Volume, VolumeMount,
         },
     },
     apimachinery::pkg::{
@@ -26,14 +26,12 @@ use orlop_crds::{
     tier::DeletionPolicy,
 };
 
-use super::{Rendering, Tier};
+use super::{Rendering, Storage, Tier, volumes::TEMPLATE};
 use crate::kube::{labels, pods};
 
 /// User and group of every data pod. It does not depend on the image, because another image may use
 /// the same volume later.
 pub(crate) const DATA_USER: i64 = 65_532;
-/// Name of the volume claim.
-const DATA: &str = "data";
 const SHARED_MEMORY: &str = "shared-memory";
 const SHARED_MEMORY_PATH: &str = "/dev/shm";
 
@@ -59,8 +57,8 @@ pub(crate) struct DataNodes<'a> {
     pub(crate) ports: Vec<(&'static str, i32)>,
     /// Mount path of the volume.
     pub(crate) data_path: &'static str,
-    /// Size of the volume.
-    pub(crate) storage: Quantity,
+    /// Values of the claim template.
+    pub(crate) storage: Storage,
     /// Size of `/dev/shm`. `None` leaves it to the container runtime, which provides 64 MiB.
     pub(crate) shared_memory: Option<Quantity>,
     /// Mounted ConfigMaps and Secrets.
@@ -157,20 +155,13 @@ impl DataNodes<'_> {
         labels.insert(labels::MANAGED_BY.to_owned(), labels::ORLOP.to_owned());
         PersistentVolumeClaim {
             metadata: ObjectMeta {
-                name: Some(DATA.to_owned()),
+                name: Some(TEMPLATE.to_owned()),
                 labels: Some(labels),
                 ..ObjectMeta::default()
             },
             spec: Some(PersistentVolumeClaimSpec {
                 access_modes: Some(vec!["ReadWriteOnce".to_owned()]),
-                resources: Some(VolumeResourceRequirements {
-                    requests: Some(BTreeMap::from([(
-                        "storage".to_owned(),
-                        self.storage.clone(),
-                    )])),
-                    ..VolumeResourceRequirements::default()
-                }),
-                ..PersistentVolumeClaimSpec::default()
+                ..self.storage.spec()
             }),
             ..PersistentVolumeClaim::default()
         }
@@ -259,7 +250,7 @@ impl DataNodes<'_> {
             read_only: read_only.then_some(true),
             ..VolumeMount::default()
         };
-        let data = mount(DATA.to_owned(), self.data_path, false);
+        let data = mount(TEMPLATE.to_owned(), self.data_path, false);
         let scratch = ["/tmp"].into_iter().chain(self.scratch.iter().copied());
         let scratch = scratch
             .enumerate()

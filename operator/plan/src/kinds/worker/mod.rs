@@ -2,6 +2,7 @@
 
 mod build;
 mod observation;
+pub(crate) mod protocol;
 mod reading;
 pub mod scaler;
 mod status;

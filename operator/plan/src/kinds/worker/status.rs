@@ -1,10 +1,10 @@
 //! Status of a worker pool: its state, its root cause and its size.
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::Pod};
 use orlop_contract::worker::{BrokerError, BrokerErrorKind};
 use orlop_crds::{
-    ConditionType, Reason, RootCause, WorkerPoolStatus,
+    CommonStatus as _, ConditionType, Reason, RootCause, WorkerPoolStatus,
     release::{HandoverMode, ReleasePhase, ReleaseRecord},
     worker_pool::{EffectivePool, ScalingDecision},
 };
@@ -55,6 +55,9 @@ const POLLED_REASONS: [Reason; 6] = [
     Reason::StatisticsMissing,
     Reason::DependencyNotReady,
 ];
+
+/// Time after the start of a broker in which workers may still report an error from before it.
+const RECONNECT_WITHIN: SignedDuration = SignedDuration::from_secs(15);
 
 impl View<'_> {
     pub(super) fn status(&self) -> WorkerPoolStatus {
@@ -239,6 +242,8 @@ impl View<'_> {
     fn broker_error(&self, BrokerError { kind, message }: &BrokerError) -> RootCause {
         let broker = &self.pool.broker;
         let (reason, message) = match kind {
+            // A broker that starts refuses connections, and then has no queues.
+            _ if self.is_broker_starting() => return self.waits_for_broker(),
             BrokerErrorKind::AccessRefused => (
                 Reason::CredentialsRefused,
                 format!(
@@ -262,6 +267,26 @@ impl View<'_> {
         self.root_cause(reason, message)
     }
 
+    fn waits_for_broker(&self) -> RootCause {
+        let message = format!(
+            "workers wait for the start of broker '{}'",
+            self.pool.broker
+        );
+        self.root_cause(Reason::DependencyNotReady, message)
+    }
+
+    /// Whether the broker starts or declares its queues, or has done so until a moment ago.
+    fn is_broker_starting(&self) -> bool {
+        let statuses = self.observed.brokers.iter().flat_map(|it| &it.status);
+        let mut conditions = statuses.filter_map(|it| it.condition(ConditionType::Ready));
+        conditions.any(|ready| match Reason::parse(&ready.reason) {
+            Some(Reason::Available) => {
+                self.now.duration_since(ready.last_transition_time.0) < RECONNECT_WITHIN
+            }
+            reason => matches!(reason, Some(Reason::Starting | Reason::Progressing)),
+        })
+    }
+
     /// Why the number of workers cannot follow the queue.
     fn missing_statistics(&self) -> Option<RootCause> {
         if matches!(self.pool.size, Size::Fixed(_)) {
@@ -283,6 +308,9 @@ impl View<'_> {
                 failure.unwrap_or_else(|| "its last answer is too old".to_owned())
             }
         };
+        if self.is_broker_starting() {
+            return Some(self.waits_for_broker());
+        }
         let message = format!("broker '{broker}' gives no statistics: {why}");
         Some(self.root_cause(Reason::StatisticsMissing, message))
     }

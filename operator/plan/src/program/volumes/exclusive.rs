@@ -29,6 +29,7 @@ use crate::{
     kube::{
         diagnosis::{Cause, has_ended, is_ready},
         labels,
+        metadata::label,
     },
     program::configuration,
     release::{self, revision::Revision},
@@ -287,7 +288,9 @@ impl ExclusiveClaims {
             .iter()
             .filter(|it| stops_old_first && !has_ended(it));
         let mut own = watched.chain(self.writers(observed).map(|(pod, _)| pod));
-        if own.any(|pod| label(pod, labels::REVISION).is_some_and(|it| it != starting.as_str())) {
+        if own.any(|pod| {
+            label(&pod.metadata, labels::REVISION).is_some_and(|it| it != starting.as_str())
+        }) {
             run.insert(starting, 0);
         }
     }
@@ -334,7 +337,8 @@ impl ExclusiveClaims {
 
     fn is_own(&self, pod: &Pod) -> bool {
         let (kind, name) = &self.owner;
-        label(pod, labels::OWNER_KIND) == Some(kind) && label(pod, labels::OWNER_NAME) == Some(name)
+        label(&pod.metadata, labels::OWNER_KIND) == Some(kind)
+            && label(&pod.metadata, labels::OWNER_NAME) == Some(name)
     }
 }
 
@@ -381,13 +385,14 @@ fn stored_claims(pod: &Value) -> impl Iterator<Item = &str> {
 
 /// Kind and name of what runs the pod. Unlike the name of a pod, it does not change.
 fn workload(pod: &Pod) -> String {
-    let of_orlop = label(pod, labels::OWNER_KIND).zip(label(pod, labels::OWNER_NAME));
+    let of_orlop =
+        label(&pod.metadata, labels::OWNER_KIND).zip(label(&pod.metadata, labels::OWNER_NAME));
     let mut owners = pod.metadata.owner_references.iter().flatten();
     let controller = owners.next().map(|it| (it.kind.as_str(), it.name.as_str()));
     let (kind, name) = match (of_orlop, controller) {
         (Some(owner), Some(("ReplicaSet", _)) | None) => owner,
         (None, Some(("ReplicaSet", set))) => {
-            let deployment = label(pod, "pod-template-hash")
+            let deployment = label(&pod.metadata, "pod-template-hash")
                 .and_then(|hash| set.strip_suffix(hash)?.strip_suffix('-'));
             deployment.map_or(("ReplicaSet", set), |name| ("Deployment", name))
         }
@@ -395,8 +400,4 @@ fn workload(pod: &Pod) -> String {
         (None, None) => ("Pod", pod.metadata.name.as_deref().unwrap_or_default()),
     };
     format!("{kind} '{name}'")
-}
-
-fn label<'a>(pod: &'a Pod, name: &str) -> Option<&'a str> {
-    Some(pod.metadata.labels.as_ref()?.get(name)?)
 }

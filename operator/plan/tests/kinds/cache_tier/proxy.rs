@@ -38,10 +38,10 @@ fn an_existing_cache_gets_a_proxy_on_request_and_uses_it_when_it_is_ready() {
     let mut simulation = with_image(Simulation::complete());
     assert_eq!(simulation.pass().writes, []);
 
-    simulation.cache.spec.proxy = Some(CacheProxy::default());
+    simulation.tier.spec.proxy = Some(CacheProxy::default());
     assert!(updated(&simulation.pass()).is_empty());
     simulation.pass();
-    assert_eq!(simulation.ready(), Reason::Progressing.as_str());
+    assert_eq!(simulation.ready().0, Reason::Progressing);
     assert_eq!(target_port(&simulation), "valkey");
 
     let pod = json!({
@@ -59,7 +59,7 @@ fn an_existing_cache_gets_a_proxy_on_request_and_uses_it_when_it_is_ready() {
     simulation.pass();
     assert_eq!(target_port(&simulation), "proxy");
 
-    simulation.cache.spec.proxy = serde_json::from_value(json!({"replicas": 0})).unwrap();
+    simulation.tier.spec.proxy = serde_json::from_value(json!({"replicas": 0})).unwrap();
     simulation.pass();
     assert_eq!(target_port(&simulation), "valkey");
     simulation.pass();
@@ -74,7 +74,7 @@ fn only_classes_that_ask_for_it_are_in_the_near_cache() {
         {"name": "stock", "prefix": "p:stock:", "ttl": "1m"},
         {"name": "session", "prefix": "sess:", "ttl": "1h"},
     ]);
-    simulation.cache.spec.classes = serde_json::from_value(classes).unwrap();
+    simulation.tier.spec.classes = serde_json::from_value(classes).unwrap();
     simulation.pass();
     let deployment = simulation.child(Kind::Deployment, "cache-proxy").unwrap();
     let config = &deployment["spec"]["template"]["metadata"]["annotations"][labels::CACHE_CONFIG];

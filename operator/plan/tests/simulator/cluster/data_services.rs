@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use orlop_plan::{
-    Action, Kind, RabbitMqSource, ReadFailure, ValkeyNode, ValkeySource, ValkeyTask,
+    Action, Kind, RabbitMqSource, RabbitMqTask, ReadFailure, ValkeyNode, ValkeySource, ValkeyTask,
     broker::{self, BrokerReading, reading::Queue},
     cache::{
         self, CacheReading,
@@ -87,7 +87,8 @@ impl DataServices {
     /// no longer due.
     pub(crate) fn perform(&mut self, api: &ApiServer, action: &Action) -> Result<(), ApiError> {
         match action {
-            Action::RabbitMq { source, action } => {
+            Action::RabbitMq(task) => {
+                let RabbitMqTask { source, action } = &**task;
                 let volume = volume_of_broker(api, source).ok_or(ApiError::Unclear("refused"))?;
                 let broker = self.brokers.entry(volume.to_owned()).or_default();
                 declare(broker, &source.vhost, action.clone());

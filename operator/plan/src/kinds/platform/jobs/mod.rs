@@ -26,7 +26,12 @@ use orlop_crds::{AppPlatformStatus, app_platform::ComponentStatus};
 use self::runs::Runs;
 pub(super) use self::volumes::claim_names;
 use super::validate::ValidatedPlatform;
-use crate::{Kind, Object, ObjectName, Observed, engine::soon, kube::labels, program::job};
+use crate::{
+    Kind, Object, ObjectName, Observed,
+    engine::soon,
+    kube::{labels, metadata::label},
+    program::job,
+};
 
 /// All jobs of an application with their runs.
 pub(super) struct Jobs<'a> {
@@ -129,10 +134,6 @@ fn request(job: &Job) -> Option<&str> {
 /// Whether a CronJob has created the Job. It applies its concurrency policy only to these.
 fn is_scheduled(job: &Job) -> bool {
     cron_job_of(job).is_some() && request(job).is_none()
-}
-
-fn label<'a>(metadata: &'a ObjectMeta, name: &str) -> Option<&'a str> {
-    metadata.labels.as_ref()?.get(name).map(String::as_str)
 }
 
 fn annotation<'a>(metadata: &'a ObjectMeta, name: &str) -> Option<&'a str> {

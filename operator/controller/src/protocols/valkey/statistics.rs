@@ -3,13 +3,19 @@
 use std::net::IpAddr;
 
 use anyhow::Context as _;
+use futures::FutureExt as _;
 use orlop_crds::CacheTier;
 use orlop_plan::{Kind, ValkeySource};
 
-use super::{Metric, Reading, counter, gauge, read_all};
-use crate::{controller::Context, gauges::labels_of, key::ObjectKey, valkey};
+use super::connection::connect;
+use crate::{
+    controller::Context,
+    gauges::labels_of,
+    key::ObjectKey,
+    statistics::{Metric, Read, Servers, counter, gauge},
+};
 
-pub(super) const METRICS: [Metric; 8] = [
+const METRICS: [Metric; 8] = [
     gauge("memory_used_bytes", "Allocated memory", "used_memory"),
     gauge("memory_max_bytes", "Limit of the memory", "maxmemory"),
     gauge("clients", "Connected clients", "connected_clients"),
@@ -20,24 +26,33 @@ pub(super) const METRICS: [Metric; 8] = [
     counter("expired_keys", "Keys removed at their time", "expired_keys"),
 ];
 
-pub(super) async fn read(context: &Context) -> Vec<Reading> {
-    let mut reads = Vec::new();
-    for cache in context.informers.store::<CacheTier>().all() {
-        let reader = (Kind::CacheTier, ObjectKey::of(&cache.metadata));
-        let Some(source) = context.pollers.valkey_source(&reader) else {
-            continue;
-        };
-        for node in &source.nodes {
-            let labels = labels_of(&*cache, [("member", node.name.clone())]);
-            reads.push((labels, read_node(source.clone(), node.address)));
-        }
+#[derive(Debug, Default)]
+pub(in crate::protocols) struct Nodes;
+
+impl Servers for Nodes {
+    fn metrics(&self) -> (&'static str, &'static [Metric]) {
+        ("valkey", &METRICS)
     }
-    read_all(reads).await
+
+    fn reads<'a>(&'a self, context: &'a Context) -> Vec<Read<'a>> {
+        let mut reads = Vec::new();
+        for cache in context.informers.store::<CacheTier>().all() {
+            let reader = (Kind::CacheTier, ObjectKey::of(&cache.metadata));
+            let Some(source) = context.pollers.valkey.source(&reader) else {
+                continue;
+            };
+            for node in &source.nodes {
+                let labels = labels_of(&*cache, [("member", node.name.clone())]);
+                reads.push((labels, read_node(source.clone(), node.address).boxed()));
+            }
+        }
+        reads
+    }
 }
 
 async fn read_node(source: ValkeySource, address: Option<IpAddr>) -> anyhow::Result<Vec<f64>> {
     let address = address.context("the node has no pod")?;
-    let mut connection = valkey::connect(&source, address).await?;
+    let mut connection = connect(&source, address).await?;
     let mut info = redis::cmd("INFO");
     info.arg(&["clients", "memory", "stats"]);
     values(&info.query_async::<String>(&mut connection).await?)

@@ -1,13 +1,15 @@
 //! Valkey over its own protocol: reads the state of all nodes, and sends commands to one node.
 
 mod connection;
+mod statistics;
 mod transfer;
 
 use std::time::Duration;
 
+use anyhow::Context as _;
 use futures::future::join_all;
 use orlop_plan::{
-    ValkeyNode, ValkeySource, ValkeyTask,
+    ReadFailure, ValkeyNode, ValkeySource, ValkeyTask,
     cache::{
         self, CacheReading,
         action::{Command, NodeRef},
@@ -19,16 +21,21 @@ use redis::{RedisError, aio::MultiplexedConnection, pipe};
 use thiserror::Error;
 use tokio::time::timeout;
 
-pub(crate) use self::connection::connect;
-use self::connection::{is_loading, is_refusal, message};
+use self::connection::{connect, is_loading, is_refusal, message};
+pub(super) use self::statistics::Nodes;
+use super::Perform;
+use crate::pollers::Poll;
 
 /// Deadline of the calls to one node. It is longer than a loaded node needs, and shorter than the
 /// timeout of the pollers. All nodes are read concurrently.
 const NODE_DEADLINE: Duration = Duration::from_millis(1_500);
 
+/// Reads in one poll before a node that answered counts as unreachable.
+const READS_MAX: usize = 3;
+
 /// Error of a command.
 #[derive(Debug, Error)]
-pub(crate) enum ValkeyError {
+enum ValkeyError {
     #[error("failed to reach {node}")]
     Connection {
         node: String,
@@ -47,8 +54,46 @@ pub(crate) enum ValkeyError {
     },
 }
 
+impl Poll for ValkeySource {
+    /// A Valkey cluster needs longer to detect a lost node.
+    const INTERVAL: Duration = Duration::from_secs(1);
+    /// Enough for [`READS_MAX`] reads that all reach [`NODE_DEADLINE`].
+    const TIMEOUT: Duration = Duration::from_secs(5);
+
+    async fn read(&self, last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
+        Ok(confirmed(last.as_ref(), || read(self)).await)
+    }
+}
+
+/// Reads again if a node has stopped answering. An operator that gets no processor time for a second
+/// misses the deadline of all nodes, and would report a healthy cache as lost.
+async fn confirmed<F: Future<Output = CacheReading>>(
+    last: Option<&CacheReading>,
+    mut read: impl FnMut() -> F,
+) -> CacheReading {
+    let has_gone_silent = |(name, node): (&String, &Node)| {
+        let before = last.and_then(|last| last.nodes.get(name));
+        matches!(node.state, State::Unreachable(_))
+            && before.is_some_and(|before| !matches!(before.state, State::Unreachable(_)))
+    };
+    let mut reading = read().await;
+    for _ in 1..READS_MAX {
+        if !reading.nodes.iter().any(has_gone_silent) {
+            break;
+        }
+        reading = read().await;
+    }
+    reading
+}
+
+impl Perform for ValkeyTask {
+    async fn perform(&self) -> anyhow::Result<()> {
+        perform(self).await.context("failed to change a cache")
+    }
+}
+
 /// Reads all nodes concurrently. The result contains the failures of single nodes.
-pub(crate) async fn read(source: &ValkeySource) -> CacheReading {
+async fn read(source: &ValkeySource) -> CacheReading {
     let nodes = source.nodes.iter().map(|node| async move {
         let state = match node.address {
             None => State::Absent,
@@ -73,7 +118,7 @@ pub(crate) async fn read(source: &ValkeySource) -> CacheReading {
 ///
 /// # Errors
 /// A node that does not answer, is another one, or refuses the command.
-pub(crate) async fn perform(task: &ValkeyTask) -> Result<(), ValkeyError> {
+async fn perform(task: &ValkeyTask) -> Result<(), ValkeyError> {
     let ValkeyTask {
         source,
         shape,

@@ -11,7 +11,7 @@ use redis::{
 /// Time to connect and to authenticate.
 const CONNECT_DEADLINE: Duration = Duration::from_secs(1);
 
-pub(crate) async fn connect(
+pub(super) async fn connect(
     source: &ValkeySource,
     address: IpAddr,
 ) -> Result<MultiplexedConnection, RedisError> {

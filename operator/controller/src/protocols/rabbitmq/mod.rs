@@ -9,10 +9,12 @@ mod metrics;
 
 use std::{collections::BTreeSet, time::Duration};
 
+use anyhow::anyhow;
 use http::{Method, StatusCode};
+use jiff::Timestamp;
 use orlop_contract::queue::PROMETHEUS_PORT;
 use orlop_plan::{
-    RabbitMqSource, ReadFailure,
+    RabbitMqSource, RabbitMqTask, ReadFailure,
     broker::{
         Action, BrokerReading,
         reading::{Alarm, Permission, User},
@@ -22,7 +24,11 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use self::definitions::Definitions;
-use crate::http_client::{Answer, Connection};
+use super::Perform;
+use crate::{
+    http_client::{Answer, Connection},
+    pollers::Poll,
+};
 
 /// Deadline of one poll or one command. It is longer than a loaded broker needs, and shorter than
 /// the timeout of the pollers.
@@ -31,11 +37,34 @@ const DEADLINE: Duration = Duration::from_millis(2_500);
 /// Longest quoted part of an error message of the broker.
 const QUOTED_CHARS_MAX: usize = 300;
 
+impl Poll for RabbitMqSource {
+    /// The scaler and the statistics of the broker have the same interval.
+    const INTERVAL: Duration = Duration::from_secs(1);
+    const TIMEOUT: Duration = Duration::from_secs(3);
+
+    async fn read(&self, last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
+        let mut reading = read(self).await?;
+        if let Some(last) = last {
+            reading.history = last.history;
+        }
+        reading.history.push(Timestamp::now(), &reading.queues);
+        Ok(reading)
+    }
+}
+
+impl Perform for RabbitMqTask {
+    async fn perform(&self) -> anyhow::Result<()> {
+        let Self { source, action } = self;
+        let result = perform(source, action).await;
+        result.map_err(|failure| anyhow!("failed to {action}: the broker {failure}"))
+    }
+}
+
 /// Reads the state of the broker in three calls, regardless of the number of queues.
 ///
 /// # Errors
 /// A failed call. The text does not change while the cause is the same.
-pub(crate) async fn read(source: &RabbitMqSource) -> Result<BrokerReading, ReadFailure> {
+async fn read(source: &RabbitMqSource) -> Result<BrokerReading, ReadFailure> {
     within(async {
         let (declared, counted) =
             futures::join!(declared(source), counted(source, PROMETHEUS_PORT));
@@ -54,7 +83,7 @@ pub(crate) async fn read(source: &RabbitMqSource) -> Result<BrokerReading, ReadF
 ///
 /// # Errors
 /// A failed call, or the error of the broker.
-pub(crate) async fn perform(source: &RabbitMqSource, action: &Action) -> Result<(), ReadFailure> {
+async fn perform(source: &RabbitMqSource, action: &Action) -> Result<(), ReadFailure> {
     within(async {
         let mut connection = management(source).await?;
         let (method, path, body) = request(&source.vhost, action);

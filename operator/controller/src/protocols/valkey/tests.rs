@@ -228,3 +228,34 @@ async fn slots_move_with_their_keys_and_functions_and_with_the_rendered_users() 
         assert!(client.ttl::<_, i64>(key(0)).await.unwrap() > 3_000);
     }
 }
+
+#[tokio::test]
+async fn a_node_counts_as_unreachable_only_after_three_reads() {
+    let reading = |answers: bool| {
+        let state = if answers {
+            State::Loading
+        } else {
+            State::Unreachable("late".to_owned())
+        };
+        let node = Node {
+            address: None,
+            zone: None,
+            state,
+        };
+        CacheReading {
+            nodes: [("cache-0-0-0".to_owned(), node)].into(),
+        }
+    };
+    for (answered, reads) in [
+        (true, &[true][..]),
+        (true, &[false, false, true]),
+        (true, &[false, false, false]),
+        // A node that is known to be down does not delay the polls.
+        (false, &[false]),
+    ] {
+        let mut left = reads.iter();
+        let next = || std::future::ready(reading(*left.next().unwrap()));
+        let result = confirmed(Some(&reading(answered)), next).await;
+        assert_eq!((result, left.len()), (reading(reads[reads.len() - 1]), 0));
+    }
+}

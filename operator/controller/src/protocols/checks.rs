@@ -6,13 +6,13 @@ use futures::future::join_all;
 use http::{Method, StatusCode, Uri};
 use jiff::Timestamp;
 use orlop_plan::{
-    CheckRequest, ChecksSource,
+    CheckRequest, ChecksSource, ReadFailure,
     check::{Address, CheckFailure, CheckResults, CheckTarget},
 };
 use serde_json::Value;
 use tokio::time::timeout;
 
-use crate::http_client::Connection;
+use crate::{http_client::Connection, pollers::Poll};
 
 /// Deadline of one check. A slower answer of a revision is a bad one.
 const DEADLINE: Duration = Duration::from_secs(3);
@@ -24,8 +24,23 @@ const BODY_BYTES: usize = 64 << 10;
 /// Longest quoted part of an answer.
 const QUOTE_CHARS: usize = 120;
 
+impl Poll for ChecksSource {
+    /// A release waits for the first results.
+    const INTERVAL: Duration = Duration::from_millis(250);
+    /// Longer than the timeout of a single check.
+    const TIMEOUT: Duration = Duration::from_secs(5);
+    /// Results stay known when the release adds another check.
+    const KEEPS_SNAPSHOT: bool = true;
+
+    async fn read(&self, last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
+        let last = last.unwrap_or_default();
+        let results = run(self, &last).await;
+        Ok(results.following(Some(&last)))
+    }
+}
+
 /// Makes all checks that are due, at the same time.
-pub(crate) async fn run(source: &ChecksSource, earlier: &CheckResults) -> CheckResults {
+async fn run(source: &ChecksSource, earlier: &CheckResults) -> CheckResults {
     let now = Timestamp::now();
     let due = source.requests.iter().filter(|it| earlier.is_due(it, now));
     let results = due.map(|request| async move { (request, check(request).await) });

@@ -6,15 +6,20 @@ use std::{
 };
 
 use anyhow::{Context as _, anyhow};
+use futures::FutureExt as _;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use orlop_crds::DatabaseTier;
 use tokio_postgres::{Config, NoTls};
 
-use super::{Metric, Reading, counter, gauge, read_all};
-use crate::{controller::Context, gauges::labels_of, key::ObjectKey};
+use crate::{
+    controller::Context,
+    gauges::labels_of,
+    key::ObjectKey,
+    statistics::{Metric, Read, Servers, counter, gauge},
+};
 
-pub(super) const METRICS: [Metric; 10] = [
+const METRICS: [Metric; 10] = [
     gauge("connections", "Connections of clients", "numbackends - 1"),
     gauge(
         "connections_max",
@@ -42,34 +47,44 @@ pub(super) const METRICS: [Metric; 10] = [
 /// Clients own the database, and could define functions with the names of PostgreSQL's own.
 const OPTIONS: &str = "-c search_path=pg_catalog -c statement_timeout=3s";
 
-/// Passwords that have worked, so that their Secrets are not read again.
-#[derive(Default)]
-pub(super) struct Passwords(Mutex<HashMap<ObjectKey, Vec<u8>>>);
+#[derive(Debug, Default)]
+pub(super) struct Databases {
+    /// Passwords that have worked, so that their Secrets are not read again.
+    passwords: Mutex<HashMap<ObjectKey, Vec<u8>>>,
+}
 
-impl Passwords {
-    fn known(&self) -> MutexGuard<'_, HashMap<ObjectKey, Vec<u8>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+impl Databases {
+    fn passwords(&self) -> MutexGuard<'_, HashMap<ObjectKey, Vec<u8>>> {
+        self.passwords
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-pub(super) async fn read(context: &Context, passwords: &Passwords) -> Vec<Reading> {
-    let mut known = std::mem::take(&mut *passwords.known());
-    let mut reads = Vec::new();
-    for database in context.informers.store::<DatabaseTier>().all() {
-        if database.spec.postgres.is_some() {
-            let password = known.remove(&ObjectKey::of(&database.metadata));
-            let labels = labels_of(&*database, []);
-            reads.push((labels, read_one(context, database, password, passwords)));
-        }
+impl Servers for Databases {
+    fn metrics(&self) -> (&'static str, &'static [Metric]) {
+        ("postgres", &METRICS)
     }
-    read_all(reads).await
+
+    fn reads<'a>(&'a self, context: &'a Context) -> Vec<Read<'a>> {
+        let mut known = std::mem::take(&mut *self.passwords());
+        let mut reads = Vec::new();
+        for database in context.informers.store::<DatabaseTier>().all() {
+            if database.spec.postgres.is_some() {
+                let password = known.remove(&ObjectKey::of(&database.metadata));
+                let labels = labels_of(&*database, []);
+                reads.push((labels, read_one(context, database, password, self).boxed()));
+            }
+        }
+        reads
+    }
 }
 
 async fn read_one(
     context: &Context,
     database: Arc<DatabaseTier>,
     known: Option<Vec<u8>>,
-    passwords: &Passwords,
+    databases: &Databases,
 ) -> anyhow::Result<Vec<f64>> {
     let key = ObjectKey::of(&database.metadata);
     let login = orlop_plan::DatabaseLogin::of(&key.namespace, &key.name, &context.settings);
@@ -102,7 +117,7 @@ async fn read_one(
     // Without its client, the connection ends the session. Otherwise the server would log a loss.
     drop(client);
     connection.await?;
-    passwords.known().insert(key, password);
+    databases.passwords().insert(key, password);
     let values = (0..METRICS.len()).map(|column| row.try_get(column));
     Ok(values.collect::<Result<_, _>>()?)
 }

@@ -4,20 +4,34 @@ use std::{net::IpAddr, time::Duration};
 
 use futures::future::join_all;
 use http::{Method, StatusCode};
+use jiff::Timestamp;
 use orlop_contract::worker::{STATS_PATH, WorkerStats};
 use orlop_plan::{ReadFailure, WorkersSource, worker::WorkerReading};
 use tokio::time::timeout;
 
-use crate::http_client::Connection;
+use crate::{http_client::Connection, pollers::Poll};
 
 /// Workers that are read in one poll. A larger pool needs several polls.
 const WORKERS_MAX: usize = 16;
 /// A worker answers from memory.
 const DEADLINE: Duration = Duration::from_secs(1);
 
+impl Poll for WorkersSource {
+    const INTERVAL: Duration = Duration::from_secs(2);
+    const TIMEOUT: Duration = Duration::from_secs(3);
+    /// The source changes with the pods, but the duration of jobs stays known.
+    const KEEPS_SNAPSHOT: bool = true;
+
+    async fn read(&self, last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
+        let turn = Timestamp::now().as_second() / Self::INTERVAL.as_secs().cast_signed();
+        let reading = read(self, turn.unsigned_abs()).await;
+        Ok(reading.following(last.as_ref(), Timestamp::now(), |pod| self.has(pod)))
+    }
+}
+
 /// Reads the workers of this turn concurrently. Workers without an answer are left out. The state
 /// of their pods contains the cause.
-pub(crate) async fn read(source: &WorkersSource, turn: u64) -> WorkerReading {
+async fn read(source: &WorkersSource, turn: u64) -> WorkerReading {
     let answers = due(&source.pods, turn).map(|(pod, address)| async move {
         match timeout(DEADLINE, ask(*address, source.port)).await {
             Ok(Ok(statistics)) => Some((pod.clone(), statistics)),

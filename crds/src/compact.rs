@@ -1,0 +1,126 @@
+//! Makes a definition smaller before it is installed.
+//!
+//! `kubectl apply` stores a whole object in an annotation, and all annotations together can have
+//! 256 KiB. A definition cannot refer to a type, so it repeats types such as `env` in full, and their
+//! descriptions are a large part of its size.
+
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
+    CustomResourceDefinition, JSONSchemaProps, JSONSchemaPropsOrArray,
+};
+
+/// Bytes of descriptions below which a repeated type keeps them, because the reference to the other
+/// place would save little.
+const DESCRIPTIONS_BYTES_MIN: usize = 250;
+/// The field that users know best. Its types keep their descriptions.
+const FIRST: &str = "services";
+
+/// Describes each type once. A further field of the same type says where, so that `kubectl explain`
+/// still leads to every description. Nothing changes for validation.
+#[must_use]
+pub fn compact(mut definition: CustomResourceDefinition) -> CustomResourceDefinition {
+    let plural = definition.spec.names.plural.clone();
+    let schemas = definition.spec.versions.iter_mut();
+    for schema in schemas.filter_map(|it| it.schema.as_mut()?.open_api_v3_schema.as_mut()) {
+        describe_once(schema, &plural, &mut Vec::new());
+    }
+    definition
+}
+
+/// `described`: the descriptions below each earlier field, and its path. The recursion ends because
+/// no type contains itself.
+fn describe_once(schema: &mut JSONSchemaProps, path: &str, described: &mut Vec<(String, String)>) {
+    let mut fields: Vec<_> = fields(schema).collect();
+    fields.sort_by_key(|(name, _)| *name != FIRST);
+    for (name, field) in fields {
+        let (path, mut undescribed) = (format!("{path}.{name}"), field.clone());
+        let descriptions = take_descriptions(&mut undescribed);
+        if descriptions.len() < DESCRIPTIONS_BYTES_MIN {
+            continue;
+        }
+        if let Some((_, first)) = described.iter().find(|(it, _)| *it == descriptions) {
+            let own = field.description.as_deref().unwrap_or_default();
+            undescribed.description = Some(format!("{own} Fields: see `{first}`."));
+            *field = undescribed;
+        } else {
+            describe_once(field, &path, described);
+            described.push((descriptions, path));
+        }
+    }
+}
+
+/// Removes the descriptions of all fields below, and returns them with the names of the fields.
+fn take_descriptions(schema: &mut JSONSchemaProps) -> String {
+    let mut text = String::new();
+    for (name, field) in fields(schema) {
+        text.push_str(name);
+        text.push_str(&field.description.take().unwrap_or_default());
+        text.push_str(&take_descriptions(field));
+    }
+    text
+}
+
+/// Fields of an object, or of the items of a list.
+fn fields(schema: &mut JSONSchemaProps) -> impl Iterator<Item = (&String, &mut JSONSchemaProps)> {
+    let properties = match &mut schema.items {
+        Some(JSONSchemaPropsOrArray::Schema(items)) => &mut items.properties,
+        _ => &mut schema.properties,
+    };
+    properties.iter_mut().flatten()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn root(definition: &CustomResourceDefinition) -> JSONSchemaProps {
+        let schema = definition.spec.versions[0].schema.clone();
+        schema.unwrap().open_api_v3_schema.unwrap()
+    }
+
+    /// The description that a user finds by following the references.
+    fn explain(root: &mut JSONSchemaProps, path: &[&str]) -> String {
+        let mut schema = &mut *root;
+        for (index, name) in path.iter().enumerate() {
+            let own = schema.description.clone().unwrap_or_default();
+            if let Some((_, other)) = own.split_once(" Fields: see `") {
+                let other = other.trim_end_matches("`.").split('.').skip(1);
+                let path: Vec<_> = other.chain(path[index..].iter().copied()).collect();
+                return explain(root, &path);
+            }
+            schema = fields(schema).find(|(it, _)| it == name).unwrap().1;
+        }
+        schema.description.clone().unwrap()
+    }
+
+    fn assert_described(full: &mut JSONSchemaProps, path: &[&str], compact: &mut JSONSchemaProps) {
+        for (name, field) in fields(full) {
+            let path = [path, &[name.as_str()]].concat();
+            let found = explain(compact, &path);
+            assert!(
+                found.starts_with(field.description.as_ref().unwrap()),
+                "{path:?}: {found}"
+            );
+            assert_described(field, &path, compact);
+        }
+    }
+
+    #[test]
+    fn every_description_can_be_found_and_nothing_else_changes() {
+        for definition in crate::definitions() {
+            let (mut full, mut small) = (root(&definition), root(&compact(definition)));
+            assert_described(&mut full, &[], &mut small);
+            take_descriptions(&mut full);
+            take_descriptions(&mut small);
+            assert_eq!(small, full);
+        }
+    }
+
+    /// A tenth of the 256 KiB is left, for example for the annotations of other tools.
+    #[test]
+    fn every_definition_fits_into_the_annotation_of_kubectl() {
+        for definition in crate::definitions().into_iter().map(compact) {
+            let size = serde_json::to_string(&definition).unwrap().len();
+            assert!(size < 230_000, "{:?}: {size}", definition.metadata.name);
+        }
+    }
+}

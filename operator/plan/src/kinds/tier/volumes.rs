@@ -1,0 +1,248 @@
+//! Size and storage class of the volumes of a data service.
+//!
+//! The claim template of a StatefulSet cannot be changed. So it keeps its values, and the operator
+//! changes the claims: a bound claim gets a larger size, and a claim that waits without a class gets
+//! the declared one. Kubernetes expands a volume if its storage class allows it.
+
+use k8s_openapi::{
+    api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpec, VolumeResourceRequirements},
+    apimachinery::pkg::{api::resource, apis::meta::v1::ObjectMeta},
+};
+use orlop_crds::{Quantity, Reason, RootCause};
+
+use super::Tier;
+use crate::{Kind, Object, ObjectName, Observed, Write};
+
+/// Name of the claim template. The claim of the pod `db-0` is `data-db-0`.
+pub(super) const TEMPLATE: &str = "data";
+const STORAGE: &str = "storage";
+
+/// What a claim asks for.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Storage {
+    pub(crate) size: Quantity,
+    /// `None` for the default class of the cluster.
+    pub(crate) class: Option<String>,
+}
+
+impl Storage {
+    pub(crate) fn new(size: &Quantity, class: Option<&String>) -> Self {
+        Self {
+            size: size.clone(),
+            class: class.cloned(),
+        }
+    }
+
+    fn of(claim: &PersistentVolumeClaim) -> Option<Self> {
+        let spec = claim.spec.as_ref()?;
+        let size = spec.resources.as_ref()?.requests.as_ref()?.get(STORAGE)?;
+        Some(Self {
+            size: Quantity::new(&size.0),
+            class: spec.storage_class_name.clone(),
+        })
+    }
+
+    /// The fields of a claim's spec that have these values.
+    pub(super) fn spec(&self) -> PersistentVolumeClaimSpec {
+        let size = resource::Quantity(self.size.to_string());
+        PersistentVolumeClaimSpec {
+            storage_class_name: self.class.clone(),
+            resources: Some(VolumeResourceRequirements {
+                requests: Some([(STORAGE.to_owned(), size)].into()),
+                limits: None,
+            }),
+            ..PersistentVolumeClaimSpec::default()
+        }
+    }
+}
+
+/// The volumes of all nodes of one data service.
+#[derive(Clone, Debug)]
+pub(crate) struct Volumes {
+    wanted: Storage,
+    /// What the status reports as reached. `None` before the first pass.
+    recorded: Option<Storage>,
+    /// Whether the spec has a smaller size than the volumes.
+    keeps_larger: bool,
+}
+
+impl Volumes {
+    /// `size` and `class` are those of the spec. `default` is the size of a new data service without
+    /// one.
+    ///
+    /// Volumes cannot shrink. A smaller size is no error, because a rollback of the spec must not stop
+    /// the repairs of the data service.
+    pub(crate) fn new(
+        size: Option<&Quantity>,
+        default: &Quantity,
+        class: Option<&String>,
+        recorded: Option<Storage>,
+    ) -> Self {
+        let wanted = match (size, &recorded) {
+            (Some(size), Some(recorded)) if size.units() > recorded.size.units() => size,
+            (_, Some(recorded)) => &recorded.size,
+            (size, None) => size.unwrap_or(default),
+        };
+        Self {
+            keeps_larger: size.is_some_and(|size| size.units() < wanted.units()),
+            wanted: Storage::new(wanted, class),
+            recorded,
+        }
+    }
+
+    /// The size that all volumes must reach.
+    pub(crate) fn size(&self) -> &Quantity {
+        &self.wanted.size
+    }
+
+    /// Values for the claim template of the StatefulSet `name`.
+    pub(crate) fn template(&self, name: &str, observed: &Observed) -> Storage {
+        let Some(Object::StatefulSet(set)) = observed.get(Kind::StatefulSet, name) else {
+            return self.wanted.clone();
+        };
+        let templates = set.spec.iter().flat_map(|it| &it.volume_claim_templates);
+        match templates.flatten().find_map(Storage::of) {
+            // An equal size keeps its spelling, which is part of the fingerprint of the StatefulSet.
+            Some(existing) if !self.is_wanted(&existing) => existing,
+            _ => self.wanted.clone(),
+        }
+    }
+
+    /// The claims to read, of these pods. The operator does not watch claims, so it reads them only
+    /// if they may differ from the spec: after a change of it, and in the first pass, because a deleted
+    /// data service may have left them.
+    pub(crate) fn claims(
+        &self,
+        pods: impl IntoIterator<Item = String>,
+        observed: &Observed,
+    ) -> Vec<ObjectName> {
+        let is_reached = self.recorded.as_ref().is_some_and(|it| self.is_wanted(it));
+        if is_reached && templates(observed).all(|template| self.is_wanted(&template)) {
+            return Vec::new();
+        }
+        let claim =
+            |pod| ObjectName::new(Kind::PersistentVolumeClaim, &format!("{TEMPLATE}-{pod}"));
+        pods.into_iter().map(claim).collect()
+    }
+
+    /// Writes that change claims. They must be the last ones of a pass, because the API server may
+    /// refuse them for ever.
+    pub(crate) fn writes(&self, tier: &Tier, observed: &Observed) -> Vec<Write> {
+        let write = |claim: &PersistentVolumeClaim| {
+            let present = Storage::of(claim)?;
+            // Both values are always written, since an omitted one would be removed.
+            let mut changed = present.clone();
+            if is_waiting(claim) {
+                changed.class = changed.class.or_else(|| self.wanted.class.clone());
+            } else if present.size.units() < self.size().units() {
+                changed.size = self.size().clone();
+            }
+            (changed != present).then(|| Write::Update {
+                resource_version: claim.metadata.resource_version.clone().unwrap_or_default(),
+                object: Object::from(PersistentVolumeClaim {
+                    metadata: ObjectMeta {
+                        name: claim.metadata.name.clone(),
+                        namespace: claim.metadata.namespace.clone(),
+                        labels: Some(tier.selector()),
+                        ..ObjectMeta::default()
+                    },
+                    spec: Some(changed.spec()),
+                    status: None,
+                }),
+            })
+        };
+        observed.claims.iter().filter_map(write).collect()
+    }
+
+    /// The values for the status: the wanted ones, unless a volume is smaller or has another class.
+    /// So a size that the storage class refuses can be taken back.
+    pub(crate) fn reached(&self, observed: &Observed) -> Storage {
+        let sizes = observed.claims.iter().filter_map(capacity);
+        let smaller = sizes.filter(|size| size.units() < self.size().units());
+        let claims = observed.claims.iter().filter_map(Storage::of);
+        let mut classes = claims.map(|claim| claim.class);
+        let wanted = self.wanted.clone();
+        let other = classes.find(|class| wanted.class.is_some() && *class != wanted.class);
+        Storage {
+            size: smaller.min_by_key(Quantity::units).unwrap_or(wanted.size),
+            class: other.unwrap_or(wanted.class),
+        }
+    }
+
+    /// How the volumes differ from the spec, for the message of a ready data service. Each remark
+    /// starts with a semicolon.
+    pub(crate) fn remarks(&self, observed: &Observed) -> String {
+        let (reached, size) = (self.reached(observed), self.size());
+        let grows = (reached.size != *size).then(|| {
+            format!(
+                "; volumes are growing from {} to {size}, which some storage drivers finish only when \
+                 the pod restarts",
+                reached.size
+            )
+        });
+        let larger = self
+            .keeps_larger
+            .then(|| format!("; volumes cannot shrink, so they keep {size}"));
+        let class = (reached.class != self.wanted.class).then(|| {
+            let kept = reached.class.as_deref().unwrap_or_default();
+            format!("; the storage class of a volume cannot change, so existing ones keep '{kept}'")
+        });
+        [grows, larger, class].into_iter().flatten().collect()
+    }
+
+    /// Gives a cause about a missing volume the fix that applies to a data service.
+    pub(crate) fn explain(&self, cause: RootCause, observed: &Observed) -> RootCause {
+        if cause.reason != Reason::VolumePending {
+            return cause;
+        }
+        let fix = match (self.with_old_class(observed), &self.wanted.class) {
+            (Some((set, claim)), _) => format!(
+                "the claim has no data yet, and its storage class cannot change: run `kubectl delete \
+                 statefulset/{set} pvc/{claim}`, and both are created again"
+            ),
+            (None, None) => format!(
+                "set `storageClassName` if the cluster has no default class, or {}",
+                cause.fix
+            ),
+            (None, Some(_)) => return cause,
+        };
+        RootCause { fix, ..cause }
+    }
+
+    /// Names of a StatefulSet and of its claim, which waits with a class that is no longer declared.
+    fn with_old_class<'a>(&self, observed: &'a Observed) -> Option<(&'a str, &'a str)> {
+        let mut waiting = observed.claims.iter().filter(|claim| is_waiting(claim));
+        waiting.find_map(|claim| {
+            let name = claim.metadata.name.as_deref()?;
+            let (set, _ordinal) = name.split_once('-')?.1.rsplit_once('-')?;
+            let class = Some(Storage::of(claim)?.class?);
+            // Without a class in the template, the API server has set the default one.
+            let was_declared =
+                self.wanted.class.is_some() || self.template(set, observed).class == class;
+            (was_declared && class != self.wanted.class).then_some((set, name))
+        })
+    }
+
+    fn is_wanted(&self, storage: &Storage) -> bool {
+        storage.size.units() == self.size().units() && storage.class == self.wanted.class
+    }
+}
+
+fn templates(observed: &Observed) -> impl Iterator<Item = Storage> {
+    let specs = observed.stateful_sets().filter_map(|set| set.spec.as_ref());
+    let templates = specs.flat_map(|spec| spec.volume_claim_templates.iter().flatten());
+    templates.filter_map(Storage::of)
+}
+
+/// Whether the claim never had a volume.
+fn is_waiting(claim: &PersistentVolumeClaim) -> bool {
+    let phase = claim.status.as_ref().and_then(|it| it.phase.as_deref());
+    phase.is_none_or(|phase| phase == "Pending")
+}
+
+/// Size of the claim's volume, or the requested one while it has none.
+fn capacity(claim: &PersistentVolumeClaim) -> Option<Quantity> {
+    let of_volume = || claim.status.as_ref()?.capacity.as_ref()?.get(STORAGE);
+    let of_volume = of_volume().map(|size| Quantity::new(&size.0));
+    of_volume.or_else(|| Some(Storage::of(claim)?.size))
+}
