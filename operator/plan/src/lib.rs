@@ -43,6 +43,7 @@ pub use self::{
         worker::{self, protocol::WorkersSource},
     },
     kube::{Kind, Object, ObjectName, Owner, labels, owners},
+    program::volumes::exclusive::has_one_writer,
     protocols::{Action, Snapshots, Sources},
     release::{
         check::{self, CheckRequest, ChecksSource},

@@ -1,7 +1,9 @@
 //! Notes of `orlop render` about the objects. They are on standard error, so that the objects can
 //! be piped on.
 
+use orlop_plan::has_one_writer;
 use orlop_plan::labels;
+use serde::Deserialize as _;
 use serde_json::Value;
 
 use crate::{manifest::Other, terminal::printable};
@@ -44,8 +46,8 @@ fn is_exclusive(claim: &str, objects: &[Value]) -> bool {
         .iter()
         .filter(|it| it["kind"] == "PersistentVolumeClaim");
     let claim = claims.find(|it| it["metadata"]["name"] == claim);
-    let modes = claim.and_then(|claim| claim["spec"]["accessModes"].as_array());
-    modes.is_some_and(|modes| modes.iter().all(|mode| mode != "ReadWriteMany"))
+    let modes = claim.and_then(|it| Vec::deserialize(&it["spec"]["accessModes"]).ok());
+    modes.is_some_and(|modes| has_one_writer(&modes))
 }
 
 #[cfg(test)]

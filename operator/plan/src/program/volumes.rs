@@ -1,6 +1,6 @@
 //! Volumes of a pod, and the PersistentVolumeClaims that Orlop creates.
 
-mod exclusive;
+pub(crate) mod exclusive;
 
 use std::collections::BTreeMap;
 

@@ -347,10 +347,14 @@ fn is_exclusive(claim: &str, observed: &Observed) -> bool {
     let mut claims = observed.claims.iter();
     let claim = claims.find(|it| it.metadata.name.as_deref() == Some(claim));
     let modes = claim.and_then(|claim| claim.spec.as_ref()?.access_modes.as_ref());
-    modes.is_some_and(|modes| {
-        modes.iter().all(|mode| mode != "ReadWriteMany")
-            && modes.iter().any(|mode| mode != "ReadOnlyMany")
-    })
+    modes.is_some_and(|modes| has_one_writer(modes))
+}
+
+/// Whether a claim with these access modes can be written, but by one node only.
+#[must_use]
+pub fn has_one_writer(modes: &[String]) -> bool {
+    modes.iter().all(|mode| mode != "ReadWriteMany")
+        && modes.iter().any(|mode| mode != "ReadOnlyMany")
 }
 
 /// Claims that a container of the pod mounts for writing.
