@@ -28,6 +28,9 @@ pub struct Args {
     /// URL of the database: `postgres://user:password@host:port/database`.
     #[arg(long, env = api::DATABASE_URL, hide_env_values = true)]
     pub database_url: String,
+    /// URL of the database's standbys, in the same format. Default: all reads use the primary.
+    #[arg(long, env = api::DATABASE_READ_URL, hide_env_values = true)]
+    pub database_read_url: Option<String>,
     /// URL of a cache server or of any node of a cluster: `redis://user:password@host:port`.
     #[arg(long, env = api::REDIS_URL, hide_env_values = true)]
     pub redis_url: Option<String>,
@@ -58,6 +61,7 @@ pub struct Addresses {
     pub api: SocketAddr,
     pub health: SocketAddr,
     pub database: String,
+    pub database_read: Option<String>,
     pub redis_url: Option<String>,
     pub redis_nodes: Option<String>,
     pub amqp_url: Option<String>,
@@ -72,6 +76,7 @@ impl Args {
             api: self.listen,
             health: self.listen_health,
             database: self.database_url.clone(),
+            database_read: self.database_read_url.clone(),
             redis_url: self.redis_url.clone(),
             redis_nodes: self.redis_nodes.clone(),
             amqp_url: self.amqp_url.clone(),

@@ -16,8 +16,8 @@ use crate::{
     config::{Addresses, Config},
     events::{self, Relay},
     http::{self, Api},
-    metrics::{self, Metrics},
-    store::{Store, idempotency, migrate, pool},
+    metrics::Metrics,
+    store::{Servers, Store, idempotency, migrate, pool},
 };
 
 /// Database connections for background work, so that requests cannot use them up: the cache monitor
@@ -31,7 +31,7 @@ pub struct Service {
     telemetry: Server,
     config: Config,
     model: Arc<Model>,
-    requests: Pool,
+    servers: Arc<Servers>,
     background: Pool,
     cache: Cache,
     relay: Option<Relay>,
@@ -59,10 +59,8 @@ impl Service {
         let metrics = Metrics::register(&mut registry);
 
         let settings = &config.settings;
-        let connections = usize::from(settings.limits.connections);
-        let requests = pool::new(&addresses.database, settings, connections)?;
-        let background = pool::new(&addresses.database, settings, BACKGROUND_CONNECTIONS)?;
-        metrics::register_pool(&mut registry, requests.clone());
+        let servers = Arc::new(Servers::new(&config, addresses, &mut registry)?);
+        let background = pool::primary(&addresses.database, settings, BACKGROUND_CONNECTIONS)?;
         let cache = create_cache(&config, addresses, &mut registry)?;
         let relay = create_relay(&config, addresses, &background, &mut registry)?;
         let purger = create_purger(&config, addresses, &mut registry)?;
@@ -78,7 +76,7 @@ impl Service {
             telemetry,
             model: Arc::new(config.model.clone()),
             config,
-            requests,
+            servers,
             background,
             cache,
             relay,
@@ -125,6 +123,8 @@ impl Service {
         if let Some(purger) = self.purger {
             background.spawn(purger.run(ended.clone()));
         }
+        let (servers, token) = (Arc::clone(&self.servers), ended.clone());
+        background.spawn(async move { token.run_until_cancelled(servers.monitor()).await });
         spawn_background(
             &background,
             &settings,
@@ -138,7 +138,7 @@ impl Service {
         let store = Store::new(
             &self.config,
             Arc::clone(&self.model),
-            self.requests,
+            self.servers,
             self.cache,
             relay,
             purges,
@@ -265,7 +265,7 @@ fn create_purger(
     let endpoint = cdn::Endpoint::new(*format, url.as_deref(), token.as_deref())?;
     Ok(Some(Purger::new(
         // A connection of its own, so that a long queue does not delay the cache monitor.
-        pool::new(&addresses.database, settings, 1)?,
+        pool::primary(&addresses.database, settings, 1)?,
         endpoint,
         cdn::Keys::new(key_prefix),
         Duration::from_millis(settings.limits.request_millis.into()),

@@ -14,8 +14,8 @@
 //!
 //! - **Read.** Only with a lease. A key holds a row, or the token of a reader that loads the row,
 //!   or the marks of writes. Only the script `entry.lua` changes it. If there is no row, the reader
-//!   stores its token, loads the row from the primary database, and stores the row if its token is
-//!   still there.
+//!   stores its token, loads the row from the database, and stores the row if its token is still
+//!   there. The load must see all commits from before its start, also on a standby.
 //! - **Write.** In the transaction, under a shared lock and before any change: read the status and
 //!   mark each key. No row is stored at a marked key. Commit. Remove the mark and the cached row.
 //!   Send the response.
@@ -153,8 +153,8 @@ impl Cache {
         }
     }
 
-    /// Returns a row from the cache or from `load`, which must read the primary database in a
-    /// snapshot of its own.
+    /// Returns a row from the cache or from `load`, which must see all commits from before it is
+    /// first polled.
     ///
     /// # Errors
     /// The error of `load`, if the cache does not contain the row.

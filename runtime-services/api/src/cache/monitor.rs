@@ -15,6 +15,7 @@ use super::{
     script::Script,
     status::{self, LEASE_WAIT},
 };
+use crate::store::pool;
 
 /// Interval of the checks. There are four in the time of a lease, so that one failure does not end
 /// it.
@@ -48,6 +49,10 @@ pub(super) async fn run(
         let result = check(&shared, &connection, &database).await;
         let is_enabled = shared.status.readable_script().is_some();
         shared.metrics.enabled.set(i64::from(is_enabled));
+        if let Err(MonitorError::Database(_)) = result {
+            // The server may have become read-only.
+            pool::close_idle(&database);
+        }
         match result {
             Ok(()) => is_failing = false,
             // Logged once for each outage.

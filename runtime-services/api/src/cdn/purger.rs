@@ -12,6 +12,7 @@ use super::{
     endpoint::{self, SendError},
     queue,
 };
+use crate::store::pool;
 
 /// Interval for second purges, and for the keys of a process that has ended.
 const POLL: Duration = Duration::from_secs(1);
@@ -84,6 +85,10 @@ impl Purger {
         let mut backoff = BACKOFF.0;
         while !stop.is_cancelled() {
             let result = self.send().await;
+            if let Err(PurgeError::Database(_)) = result {
+                // The server may have become read-only.
+                pool::close_idle(&self.database);
+            }
             let pause = match &result {
                 Ok(Sent::Nothing) => POLL,
                 Ok(Sent::Some) => GATHER,

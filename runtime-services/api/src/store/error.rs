@@ -1,5 +1,7 @@
 //! Errors of the database, as far as clients can act on them.
 
+use std::{error::Error as _, io};
+
 use deadpool_postgres::PoolError;
 use thiserror::Error;
 use tokio_postgres::error::SqlState;
@@ -24,8 +26,9 @@ pub(crate) enum StoreError {
     KeyReused,
     #[error("a text is too long for index {index}")]
     TextTooLong { index: String },
-    /// The request had no effect and can be repeated on another connection.
-    #[error("the connection to the database was lost")]
+    /// The request had no effect and can be repeated on another connection. Code that runs after a
+    /// commit was sent must use [`Self::unrepeatable`].
+    #[error("there is no connection to the primary")]
     Disconnected(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// The same request may succeed later.
     #[error("the database is not available")]
@@ -36,28 +39,32 @@ pub(crate) enum StoreError {
 
 impl From<PoolError> for StoreError {
     fn from(error: PoolError) -> Self {
-        Self::Unavailable(Box::new(error))
+        match &error {
+            // For example a wrong password.
+            PoolError::Backend(cause) if cause.code().is_some() && !is_disconnection(cause) => {
+                Self::Unavailable(Box::new(error))
+            }
+            _ => Self::Disconnected(Box::new(error)),
+        }
     }
 }
 
 impl From<tokio_postgres::Error> for StoreError {
     fn from(error: tokio_postgres::Error) -> Self {
         match error.code() {
+            _ if is_disconnection(&error) => Self::Disconnected(Box::new(error)),
             Some(code) if !is_transient(code) => Self::Internal(Box::new(error)),
-            // Errors without a code are errors of the connection.
             _ => Self::Unavailable(Box::new(error)),
         }
     }
 }
 
 impl StoreError {
-    /// For statements without an effect: reads, and the begin of a transaction.
-    pub(super) fn without_effect(error: tokio_postgres::Error) -> Self {
-        match error.code() {
-            None | Some(&SqlState::ADMIN_SHUTDOWN | &SqlState::CRASH_SHUTDOWN) => {
-                Self::Disconnected(Box::new(error))
-            }
-            Some(_) => error.into(),
+    /// For a request that may have taken effect.
+    pub(super) fn unrepeatable(self) -> Self {
+        match self {
+            Self::Disconnected(cause) => Self::Unavailable(cause),
+            other => other,
         }
     }
 
@@ -100,6 +107,22 @@ impl StoreError {
     }
 }
 
+/// Whether the connection has ended, or does not lead to a server that accepts writes.
+fn is_disconnection(error: &tokio_postgres::Error) -> bool {
+    const CODES: [SqlState; 5] = [
+        SqlState::ADMIN_SHUTDOWN,
+        SqlState::CRASH_SHUTDOWN,
+        SqlState::CANNOT_CONNECT_NOW,
+        SqlState::IDLE_SESSION_TIMEOUT,
+        SqlState::READ_ONLY_SQL_TRANSACTION,
+    ];
+    error.is_closed()
+        || error
+            .source()
+            .is_some_and(<dyn std::error::Error>::is::<io::Error>)
+        || error.code().is_some_and(|code| CODES.contains(code))
+}
+
 /// Whether the same statement may succeed later (PostgreSQL, appendix A).
 fn is_transient(code: &SqlState) -> bool {
     const CLASSES: [&str; 4] = [
@@ -110,7 +133,6 @@ fn is_transient(code: &SqlState) -> bool {
     ];
     CLASSES.contains(&&code.code()[..2])
         || *code == SqlState::LOCK_NOT_AVAILABLE
-        || *code == SqlState::READ_ONLY_SQL_TRANSACTION
         || *code == SqlState::IDLE_IN_TRANSACTION_SESSION_TIMEOUT
 }
 

@@ -12,7 +12,7 @@ use orlop_contract::{api::ApiConfig, types::Model};
 use thiserror::Error;
 use tokio_postgres::{error::SqlState, types::Type};
 
-use super::{StoreError, idempotency, pool::set_if_supported};
+use super::{StoreError, idempotency, pool::set_if_supported, standbys};
 use crate::sql::{
     migration::{self, Existing, Step, Unsupported},
     schema::Schema,
@@ -68,7 +68,9 @@ impl From<StoreError> for MigrateError {
     fn from(error: StoreError) -> Self {
         match error {
             StoreError::Unavailable(source) if is_rejection(&*source) => Self::Rejected(source),
-            StoreError::Unavailable(source) => Self::Unavailable(source),
+            StoreError::Unavailable(source) | StoreError::Disconnected(source) => {
+                Self::Unavailable(source)
+            }
             other => Self::Prepare(Box::new(other)),
         }
     }
@@ -124,6 +126,7 @@ async fn try_migrate(
     let lock = lock(pool, schema).await?;
     let mut session = open_session(pool).await?;
     create_internal_tables(&mut session, schema).await?;
+    session.batch_execute(standbys::SCHEMA).await?;
     if settings.cdn.as_ref().is_some_and(|cdn| cdn.purge.is_some()) {
         session.batch_execute(crate::cdn::SCHEMA).await?;
     }
@@ -342,9 +345,8 @@ fn failure(step: &Step, statement: String, error: tokio_postgres::Error) -> Migr
             ))
         }
         (_, _) => match StoreError::from(error) {
-            StoreError::Unavailable(source) => MigrateError::Unavailable(source),
             StoreError::Internal(source) => MigrateError::Statement { statement, source },
-            other => MigrateError::Prepare(Box::new(other)),
+            other => other.into(),
         },
     }
 }

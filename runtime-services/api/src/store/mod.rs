@@ -1,5 +1,6 @@
 //! Objects in PostgreSQL.
 
+mod commit;
 mod constraint;
 mod error;
 mod executor;
@@ -7,18 +8,22 @@ pub(crate) mod idempotency;
 mod json;
 pub(crate) mod migrate;
 pub(crate) mod pool;
+mod primary;
 mod publish;
 mod read;
+mod servers;
+mod standbys;
 mod write;
 
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use deadpool_postgres::Pool;
+use deadpool_postgres::Client;
 use orlop_contract::{
     api::CacheClass,
     types::{EntityId, Model},
 };
+use tokio::time::Instant;
 use tokio_postgres::types::Type;
 use uuid::Uuid;
 
@@ -30,12 +35,13 @@ use crate::{
     request::{etag, include::Include},
     sql::select,
 };
+use commit::Commits;
 use constraint::Constraints;
 pub(crate) use error::StoreError;
 pub(crate) use read::Page;
+pub(crate) use servers::Servers;
 
-/// Maximum number of attempts at a request that fails without an effect. Each attempt uses another
-/// connection.
+/// Maximum number of attempts at a write that outdated indexes reject. Each attempt drops one.
 const ATTEMPTS_MAX: usize = 3;
 
 /// Version and JSON of one object.
@@ -49,7 +55,8 @@ pub(crate) struct Row {
 #[derive(Debug)]
 pub(crate) struct Store {
     model: Arc<Model>,
-    pool: Pool,
+    servers: Arc<Servers>,
+    commits: Commits,
     cache: Cache,
     /// Wakes the relay after each commit, if events are published.
     relay: Option<Waker>,
@@ -73,7 +80,7 @@ impl Store {
     pub(crate) fn new(
         config: &Config,
         model: Arc<Model>,
-        pool: Pool,
+        servers: Arc<Servers>,
         cache: Cache,
         relay: Option<Waker>,
         purges: Option<Queue>,
@@ -86,7 +93,8 @@ impl Store {
             constraints: Constraints::of(&model),
             representations,
             model,
-            pool,
+            servers,
+            commits: Commits::default(),
             cache,
             relay,
             purges,
@@ -110,33 +118,26 @@ impl Store {
         Some((Key::new(&class.prefix, table, id), ttl))
     }
 
-    /// Runs a request, and repeats it if it failed without an effect.
-    async fn repeat<T, F>(&self, mut attempt: impl FnMut() -> F) -> Result<T, StoreError>
+    /// Runs a write, and repeats it if it failed without an effect. `attempt` gets a connection and
+    /// the end of the wait for the primary.
+    async fn repeat<T, F>(&self, attempt: impl Fn(Client, Instant) -> F) -> Result<T, StoreError>
     where
         F: Future<Output = Result<T, StoreError>>,
     {
+        let primary = &self.servers.primary;
+        let deadline = primary.deadline();
+        let write = || primary.repeat(deadline, |client| attempt(client, deadline));
         for _ in 1..ATTEMPTS_MAX {
-            let error = match attempt().await {
-                Ok(value) => return Ok(value),
-                Err(error) => error,
+            let result = write().await;
+            let Err(StoreError::TextTooLong { index }) = &result else {
+                return result;
             };
-            if !self.can_repeat(&error).await? {
-                return Err(error);
+            let dropped = primary.repeat(deadline, |client| self.drop_unneeded(client, index));
+            if !dropped.await? {
+                return result;
             }
         }
-        attempt().await
-    }
-
-    async fn can_repeat(&self, error: &StoreError) -> Result<bool, StoreError> {
-        match error {
-            StoreError::Disconnected(_) => {
-                // A failure usually affects all connections, so the idle ones are closed.
-                drop(self.pool.retain(|_, _| false));
-                Ok(true)
-            }
-            StoreError::TextTooLong { index } => self.drop_unneeded(index).await,
-            _ => Ok(false),
-        }
+        write().await
     }
 
     /// Drops an index that rejects a long text, unless it is still needed. Returns whether it is
@@ -145,12 +146,11 @@ impl Store {
     /// An index over whole texts stays after an upgrade, because an older revision may use it. It
     /// is not needed once its successor over prefixes exists. An index that no type declares is
     /// needed only if it is unique.
-    async fn drop_unneeded(&self, index: &str) -> Result<bool, StoreError> {
+    async fn drop_unneeded(&self, client: Client, index: &str) -> Result<bool, StoreError> {
         let find = "select indisunique, exists (
                 select from orlop_catalogue, jsonb_each(recorded->'tables') as recorded_table
                 where recorded_table.value->'indexes' ? $1
             ) from pg_index where indexrelid = to_regclass(quote_ident($1))";
-        let client = self.pool.get().await?;
         let rows = client.query_typed(find, &[(&index, Type::TEXT)]).await?;
         // Another request may have dropped it.
         let Some(row) = rows.first() else {

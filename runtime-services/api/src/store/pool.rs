@@ -6,18 +6,19 @@ use std::{
 };
 
 use deadpool_postgres::{
-    BuildError, Hook, HookError, Manager, ManagerConfig, Pool, QueueMode, RecyclingMethod, Runtime,
+    BuildError, Hook, HookError, Manager, ManagerConfig, Pool, PoolBuilder, QueueMode,
+    RecyclingMethod, Runtime,
 };
-use orlop_contract::api::ApiConfig;
+use orlop_contract::api::{ApiConfig, DATABASE_READ_URL, DATABASE_URL};
 use thiserror::Error;
 use tokio::time::timeout;
 use tokio_postgres::{
-    NoTls,
+    NoTls, SimpleQueryMessage,
     config::SslMode,
     types::{ToSql, Type},
 };
 
-/// Maximum time that a request waits for a connection. The rest of its time is for statements.
+/// Maximum time of one attempt to get a connection.
 const WAIT: Duration = Duration::from_secs(2);
 /// Time after which a connection is lost if the peer does not acknowledge data.
 const USER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -36,27 +37,57 @@ const CHECK: Duration = Duration::from_millis(300);
 const LOCK_MILLIS: u32 = 3_000;
 /// Time after which the server ends a transaction whose process is stuck.
 const IDLE_IN_TRANSACTION_MILLIS: u32 = 15_000;
+/// Age at which a connection to a standby is replaced, so that new standbys get their share.
+const STANDBY_AGE_MAX: Duration = Duration::from_mins(5);
 
 #[derive(Debug, Error)]
 pub(crate) enum PoolError {
     // Has no source, because it would show the URL with the password.
-    #[error("DATABASE_URL must be a URL such as postgres://user:password@host:5432/database")]
-    Url,
-    #[error("DATABASE_URL must not require TLS, which is not supported: remove `sslmode`")]
-    Tls,
+    #[error("{0} must be a URL such as postgres://user:password@host:5432/database")]
+    Url(&'static str),
+    #[error("{0} must not require TLS, which is not supported: remove `sslmode`")]
+    Tls(&'static str),
     #[error("failed to create the connection pool")]
     Build(#[from] BuildError),
 }
 
-/// Creates a pool of at most `size` connections. Connections are opened when they are needed.
+/// Creates a pool of at most `size` connections to the primary. Connections are opened when they
+/// are needed.
 ///
 /// # Errors
 /// If the URL is not valid or requires TLS.
-pub(crate) fn new(url: &str, config: &ApiConfig, size: usize) -> Result<Pool, PoolError> {
-    let mut database: tokio_postgres::Config = url.parse().map_err(|_| PoolError::Url)?;
+pub(crate) fn primary(url: &str, config: &ApiConfig, size: usize) -> Result<Pool, PoolError> {
+    let builder = builder(DATABASE_URL, url, config, size)?;
+    Ok(builder.post_create(reject_standby()).build()?)
+}
+
+/// Like [`primary`], for the read address.
+pub(super) fn standbys(url: &str, config: &ApiConfig, size: usize) -> Result<Pool, PoolError> {
+    let limit_age = Hook::sync_fn(|_, metrics| {
+        if metrics.age() < STANDBY_AGE_MAX {
+            return Ok(());
+        }
+        Err(HookError::message("the connection is too old"))
+    });
+    let builder = builder(DATABASE_READ_URL, url, config, size)?;
+    Ok(builder.pre_recycle(limit_age).build()?)
+}
+
+/// Closes the connections that are not in use. The next ones may lead to another server.
+pub(crate) fn close_idle(pool: &Pool) {
+    drop(pool.retain(|_, _| false));
+}
+
+fn builder(
+    variable: &'static str,
+    url: &str,
+    config: &ApiConfig,
+    size: usize,
+) -> Result<PoolBuilder, PoolError> {
+    let mut database: tokio_postgres::Config = url.parse().map_err(|_| PoolError::Url(variable))?;
     match database.get_ssl_mode() {
         SslMode::Disable | SslMode::Prefer => {}
-        _ => return Err(PoolError::Tls),
+        _ => return Err(PoolError::Tls(variable)),
     }
     let settings = settings(config);
     let options = match database.get_options() {
@@ -89,8 +120,7 @@ pub(crate) fn new(url: &str, config: &ApiConfig, size: usize) -> Result<Pool, Po
         .create_timeout(Some(WAIT))
         .recycle_timeout(Some(WAIT))
         .runtime(Runtime::Tokio1)
-        .pre_recycle(check_idle())
-        .build()?)
+        .pre_recycle(check_idle()))
 }
 
 /// Changes a setting of a session. Has no effect if the version of PostgreSQL does not have it.
@@ -124,6 +154,24 @@ fn settings(config: &ApiConfig) -> String {
         format!("tcp_keepalives_count={KEEPALIVE_RETRIES}"),
     ];
     settings.map(|setting| format!("-c {setting}")).join(" ")
+}
+
+/// During a switchover, the address of the primary can lead to a standby, whose rows may be old.
+/// One check is enough, because a primary must restart to become a standby.
+fn reject_standby() -> Hook {
+    Hook::async_fn(|client, _| {
+        Box::pin(async move {
+            let check = client.simple_query("select where not pg_is_in_recovery()");
+            let messages = timeout(WAIT, check)
+                .await
+                .map_err(|_| HookError::message("the connection does not answer"))?
+                .map_err(HookError::Backend)?;
+            match messages.last() {
+                Some(SimpleQueryMessage::CommandComplete(1)) => Ok(()),
+                _ => Err(HookError::message("the server is a standby")),
+            }
+        })
+    })
 }
 
 /// Checks a connection that was idle, and replaces it if it does not answer.
@@ -163,9 +211,11 @@ mod tests {
     #[test]
     fn the_error_for_an_invalid_url_does_not_contain_it() {
         let config = fixture::config();
-        let error = |url: &str| new(url, &config, 1).unwrap_err().to_string();
+        let error = |url: &str| primary(url, &config, 1).unwrap_err().to_string();
         assert!(!error("postgres://shop:secret@[").contains("secret"));
         assert!(error("postgres://shop@db/shop?sslmode=require").contains("TLS"));
-        assert!(new("postgres://shop@db/shop", &config, 1).is_ok());
+        assert!(primary("postgres://shop@db/shop", &config, 1).is_ok());
+        let error = standbys("postgres://shop:secret@[", &config, 1).unwrap_err();
+        assert!(error.to_string().starts_with("DATABASE_READ_URL must"));
     }
 }

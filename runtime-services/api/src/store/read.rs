@@ -2,14 +2,15 @@
 
 use bytes::Bytes;
 use orlop_contract::types::EntityId;
+use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::{Row, Store, StoreError, executor::Executor, json};
+use super::{Row, Store, StoreError, json};
 use crate::{
     cache::{self, Lookup},
     member::{self, Member},
     request::{include::Include, list::List},
-    sql::{Sql, select},
+    sql::select,
 };
 
 /// Page of a list.
@@ -30,11 +31,12 @@ impl Store {
         id: Uuid,
         include: &Include,
     ) -> Result<(Row, Option<Lookup>), StoreError> {
+        let deadline = self.servers.primary.deadline();
         let (row, lookup) = match self.key(entity, id) {
             Some((key, ttl)) if include.is_empty() => {
                 let format = self.representation(entity).format;
                 let load = async {
-                    let row = self.load(entity, id, include).await?;
+                    let row = self.load(entity, id, include, deadline).await?;
                     Ok::<_, StoreError>(row.map(|row| cache::Row {
                         version: row.version,
                         body: row.json,
@@ -47,7 +49,7 @@ impl Store {
                 });
                 (row, Some(lookup))
             }
-            _ => (self.load(entity, id, include).await?, None),
+            _ => (self.load(entity, id, include, deadline).await?, None),
         };
         Ok((row.ok_or(StoreError::NotFound)?, lookup))
     }
@@ -57,15 +59,18 @@ impl Store {
         entity: EntityId,
         id: Uuid,
         include: &Include,
+        deadline: Instant,
     ) -> Result<Option<Row>, StoreError> {
         let sql = select::one(&self.model, entity, id, include);
-        let rows = self.repeat(|| self.read(&sql)).await?;
+        // Keeps the future of a cache hit small.
+        let rows = Box::pin(self.servers.read(&sql, deadline)).await?;
         rows.first().map(versioned).transpose()
     }
 
     pub(crate) async fn list(&self, entity: EntityId, list: &List) -> Result<Page, StoreError> {
         let sql = select::list(&self.model, entity, list);
-        let mut rows = self.repeat(|| self.read(&sql)).await?;
+        let deadline = self.servers.primary.deadline();
+        let mut rows = self.servers.read(&sql, deadline).await?;
         let columns: Vec<Member> = member::all(self.model.entity(entity)).collect();
         // The statement reads one row more than the limit.
         let limit = usize::try_from(list.limit).unwrap_or(usize::MAX);
@@ -79,12 +84,6 @@ impl Store {
             items: json::array(&rows, &columns, &list.include)?,
             next,
         })
-    }
-
-    async fn read(&self, sql: &Sql) -> Result<Vec<tokio_postgres::Row>, StoreError> {
-        let client = self.pool.get().await?;
-        let rows = Executor::Connection(&client).rows(sql).await;
-        rows.map_err(StoreError::without_effect)
     }
 }
 

@@ -9,10 +9,12 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use deadpool_postgres::{Client, Transaction};
 use orlop_contract::types::{EntityId, EventOn};
+use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{
     Row, Store, StoreError,
+    commit::Commit,
     executor::Executor,
     idempotency::{Created, IdempotentRequest},
     publish::publish,
@@ -45,18 +47,21 @@ impl Store {
         collection: &str,
         request: Option<&IdempotentRequest>,
     ) -> Result<Created, StoreError> {
-        self.repeat(|| self.try_create(object, collection, request))
-            .await
+        self.repeat(|client, deadline| {
+            self.try_create(client, deadline, object, collection, request)
+        })
+        .await
     }
 
     async fn try_create(
         &self,
+        mut client: Client,
+        deadline: Instant,
         object: &NewObject,
         collection: &str,
         request: Option<&IdempotentRequest>,
     ) -> Result<Created, StoreError> {
-        let mut client = self.pool.get().await?;
-        let transaction = begin(&mut client).await?;
+        let transaction = client.transaction().await?;
         if let Some(request) = request
             && let Some(response) = request.begin(&transaction).await?
         {
@@ -72,9 +77,8 @@ impl Store {
             request.store(&transaction, &response).await?;
         }
         // The cache contains no missing objects, so there is nothing to invalidate.
-        transaction.commit().await?;
-        self.wake_relay();
-        self.wake_purger();
+        let commit = self.commits.send(transaction).await;
+        self.finish(client, deadline, commit, None).await?;
         Ok(response)
     }
 
@@ -86,19 +90,22 @@ impl Store {
         changes: &[Change],
         precondition: &Precondition,
     ) -> Result<Row, StoreError> {
-        self.repeat(|| self.try_update(entity, id, changes, precondition))
-            .await
+        self.repeat(|client, deadline| {
+            self.try_update(client, deadline, entity, id, changes, precondition)
+        })
+        .await
     }
 
     async fn try_update(
         &self,
+        mut client: Client,
+        deadline: Instant,
         entity: EntityId,
         id: Uuid,
         changes: &[Change],
         precondition: &Precondition,
     ) -> Result<Row, StoreError> {
-        let mut client = self.pool.get().await?;
-        let transaction = begin(&mut client).await?;
+        let transaction = client.transaction().await?;
         let keys = self.key(entity, id).map(|(key, _)| key).into_iter();
         let invalidation = self.cache.invalidate(&transaction, keys.collect()).await?;
         let outcome = async {
@@ -117,10 +124,9 @@ impl Store {
             Ok(row) => row,
             Err(error) => return Err(roll_back(transaction, invalidation, error).await),
         };
-        transaction.commit().await?;
-        self.wake_relay();
-        invalidation.complete(&client).await?;
-        self.wake_purger();
+        let commit = self.commits.send(transaction).await;
+        self.finish(client, deadline, commit, Some(invalidation))
+            .await?;
         Ok(row)
     }
 
@@ -131,18 +137,19 @@ impl Store {
         id: Uuid,
         precondition: &Precondition,
     ) -> Result<(), StoreError> {
-        self.repeat(|| self.try_delete(entity, id, precondition))
+        self.repeat(|client, deadline| self.try_delete(client, deadline, entity, id, precondition))
             .await
     }
 
     async fn try_delete(
         &self,
+        mut client: Client,
+        deadline: Instant,
         entity: EntityId,
         id: Uuid,
         precondition: &Precondition,
     ) -> Result<(), StoreError> {
-        let mut client = self.pool.get().await?;
-        let transaction = begin(&mut client).await?;
+        let transaction = client.transaction().await?;
         let version = self.lock(&transaction, entity, id).await?;
         let version = version.ok_or(StoreError::NotFound)?;
         if !precondition.is_met(version) {
@@ -155,23 +162,42 @@ impl Store {
         if let Err(error) = self.delete_rows(&transaction, &rows).await {
             return Err(roll_back(transaction, invalidation, error).await);
         }
-        transaction.commit().await?;
-        self.wake_relay();
-        invalidation.complete(&client).await?;
-        self.wake_purger();
+        let commit = self.commits.send(transaction).await;
+        self.finish(client, deadline, commit, Some(invalidation))
+            .await?;
         Ok(())
     }
 
-    fn wake_relay(&self) {
+    /// Does the steps between a commit and its response.
+    async fn finish(
+        &self,
+        client: Client,
+        deadline: Instant,
+        commit: Result<Commit, StoreError>,
+        invalidation: Option<Invalidation>,
+    ) -> Result<(), StoreError> {
+        let primary = &self.servers.primary;
+        let client = match async { commit?.confirm(client, primary, deadline).await }.await {
+            Ok(client) => client,
+            Err(error) => {
+                // After other errors the write may still take effect, so its marks must stay.
+                if let (StoreError::Disconnected(_), Some(invalidation)) = (&error, invalidation) {
+                    invalidation.cancel().await;
+                }
+                return Err(error);
+            }
+        };
         if let Some(relay) = &self.relay {
             relay.wake();
         }
-    }
-
-    fn wake_purger(&self) {
+        if let Some(invalidation) = invalidation {
+            let completed = invalidation.complete(&client).await;
+            completed.map_err(|error| StoreError::from(error).unrepeatable())?;
+        }
         if let Some(purges) = &self.purges {
             purges.wake();
         }
+        Ok(())
     }
 
     /// Queues the keys of the changed objects and of all lists of their type.
@@ -317,12 +343,6 @@ impl Store {
         }
         Ok(())
     }
-}
-
-/// If this fails, nothing has taken effect yet.
-async fn begin(client: &mut Client) -> Result<Transaction<'_>, StoreError> {
-    let transaction = client.transaction().await;
-    transaction.map_err(StoreError::without_effect)
 }
 
 /// Rolls back, and allows the rows to be cached again. Returns the error for the client.

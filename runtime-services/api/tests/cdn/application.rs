@@ -175,6 +175,7 @@ impl Api {
             api: any,
             health: any,
             database: postgres.url(),
+            database_read: None,
             redis_url: None,
             redis_nodes: None,
             amqp_url: None,

@@ -19,6 +19,15 @@ async fn requests_fail_while_the_database_is_not_available_and_succeed_afterward
     let path = created.header("location");
 
     postgres.crash();
+    let crashed = Instant::now();
+    until("requests no longer wait for a new primary", async || {
+        let sent = Instant::now();
+        let failed = api.get(path).await.expect(503);
+        assert_eq!(failed.json()["detail"], "The database is not available.");
+        sent.elapsed() < Duration::from_millis(150)
+    })
+    .await;
+    assert!(crashed.elapsed() < Duration::from_secs(15));
     let started = Instant::now();
     for _ in 0..3 {
         let failed = api.get(path).await.expect(503);

@@ -3,6 +3,9 @@
 //! ```text
 //! cargo test -p orlop-api --test rest -- --ignored
 //! ```
+//!
+//! `ORLOP_TEST_POSTGRES_BIN` names the directory with the programs of another PostgreSQL.
+//! The oldest supported version is 14.
 
 #![allow(clippy::unwrap_used, clippy::panic)]
 
@@ -16,7 +19,9 @@ mod migrations;
 mod processes;
 mod races;
 mod random_requests;
+mod standbys;
 #[path = "../support/mod.rs"]
 mod support;
+mod switchovers;
 mod test_server;
 mod upgrade;

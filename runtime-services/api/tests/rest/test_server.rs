@@ -61,11 +61,21 @@ impl TestServer {
         redis: Option<&Redis>,
         settings: ApiConfig,
     ) -> Self {
+        Self::start_with_standbys(database, None, redis, settings).await
+    }
+
+    pub(crate) async fn start_with_standbys(
+        database: &str,
+        standbys: Option<&str>,
+        redis: Option<&Redis>,
+        settings: ApiConfig,
+    ) -> Self {
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
         let addresses = Addresses {
             api: any,
             health: any,
             database: database.to_owned(),
+            database_read: standbys.map(str::to_owned),
             redis_url: redis.map(Redis::url),
             redis_nodes: None,
             // No broker listens there, so events stay in the outbox.
@@ -93,6 +103,25 @@ impl TestServer {
         .await;
     }
 
+    /// Number of reads that a `Primary` or a `Standby` has answered.
+    pub(crate) async fn reads(&self, server: &str) -> u64 {
+        let metrics = self.health.get("/metrics").await.expect(200);
+        let name = format!("orlop_api_database_reads_total{{server=\"{server}\"}} ");
+        let text = String::from_utf8_lossy(&metrics.body);
+        let value = text.lines().find_map(|line| line.strip_prefix(&name));
+        value.map_or(0, |value| value.parse().unwrap())
+    }
+
+    /// Reads until a standby answers.
+    pub(crate) async fn until_standby_answers(&self) {
+        let before = self.reads("Standby").await;
+        until("a standby answers", async || {
+            self.api.get("/api/warehouses").await.expect(200);
+            self.reads("Standby").await > before
+        })
+        .await;
+    }
+
     /// Waits until the server ends, and returns its error.
     pub(crate) async fn error(self) -> String {
         format!("{:#}", self.task.await.unwrap().unwrap_err())
@@ -106,6 +135,24 @@ pub(crate) async fn database(postgres: &Postgres) -> tokio_postgres::Client {
     let (client, connection) = config.connect(NoTls).await.unwrap();
     tokio::spawn(connection);
     client
+}
+
+pub(crate) async fn execute(postgres: &Postgres, statements: &str) {
+    let client = database(postgres).await;
+    client.batch_execute(statements).await.unwrap();
+}
+
+/// Waits until the standby has replayed the present WAL of the primary.
+pub(crate) async fn until_replayed(primary: &Postgres, standby: &Postgres) {
+    let select = "select pg_current_wal_flush_lsn()::text";
+    let row = database(primary).await.query_one(select, &[]).await;
+    let position: String = row.unwrap().get(0);
+    let replayed = format!("pg_last_wal_replay_lsn() as lsn where lsn >= '{position}'");
+    let standby = database(standby).await;
+    until("the standby has replayed the WAL", async || {
+        count(&standby, &replayed).await == 1
+    })
+    .await;
 }
 
 pub(crate) async fn count(database: &tokio_postgres::Client, from: &str) -> i64 {

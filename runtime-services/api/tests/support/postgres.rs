@@ -1,4 +1,4 @@
-//! PostgreSQL, in the newest installed version.
+//! PostgreSQL, in the newest installed version or from `ORLOP_TEST_POSTGRES_BIN`.
 
 use std::{
     fs,
@@ -7,7 +7,10 @@ use std::{
     process::Command,
 };
 
+use tokio::time::timeout;
+
 use super::{
+    DEADLINE,
     proxy::Proxy,
     server::{Directory, Process, free_port, unprivileged},
     until,
@@ -26,6 +29,23 @@ impl Postgres {
     pub(crate) async fn start() -> Self {
         let directory = Directory::new("postgres");
         copy(&empty_database(), &directory.path().join("data"));
+        Self::start_in(directory).await
+    }
+
+    /// Starts a standby that streams from this server.
+    pub(crate) async fn standby(&self) -> Self {
+        let directory = Directory::new("standby");
+        let mut command = unprivileged(programs().join("pg_basebackup"), USER, directory.path());
+        command
+            .args(["--dbname", &format!("{}?connect_timeout=10", self.url())])
+            .args(["--write-recovery-conf", "--checkpoint=fast", "--no-sync"])
+            .arg("--pgdata")
+            .arg(directory.path().join("data"));
+        succeed(&mut command);
+        Self::start_in(directory).await
+    }
+
+    async fn start_in(directory: Directory) -> Self {
         let mut postgres = Self {
             directory,
             port: free_port(),
@@ -46,6 +66,15 @@ impl Postgres {
             process.signal("-QUIT");
             process.wait();
         }
+    }
+
+    /// Does a fast shutdown, after which the standbys have all WAL. The test continues to run its
+    /// other tasks meanwhile.
+    pub(crate) async fn shut_down(&mut self) {
+        let process = self.process.take().unwrap();
+        process.signal("-INT");
+        let ended = tokio::task::spawn_blocking(|| process.wait());
+        timeout(DEADLINE, ended).await.unwrap().unwrap();
     }
 
     /// Changes a setting and restarts the server.
@@ -86,6 +115,8 @@ impl Postgres {
             ])
             // A crash in a test ends only processes, and a slow disk must not delay statements.
             .args(["-c", "fsync=off"])
+            // A checkpoint must not remove the WAL that a standby needs.
+            .args(["-c", "wal_keep_size=64MB"])
             .arg("-k")
             .arg(self.directory.path());
         self.process = Some(Process::start(&mut command));
@@ -144,6 +175,9 @@ fn succeed(command: &mut Command) {
 }
 
 fn programs() -> PathBuf {
+    if let Some(directory) = std::env::var_os("ORLOP_TEST_POSTGRES_BIN") {
+        return directory.into();
+    }
     let mut versions: Vec<_> = fs::read_dir("/usr/lib/postgresql")
         .unwrap_or_else(|error| panic!("postgresql is not installed: {error}"))
         .map(|entry| entry.unwrap().path())

@@ -24,6 +24,7 @@ pub(crate) struct Proxy {
     pub(crate) address: SocketAddr,
     connections: Arc<AtomicU64>,
     state: watch::Sender<State>,
+    server: watch::Sender<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -46,16 +47,24 @@ impl Proxy {
             address: listener.local_addr().unwrap(),
             connections: Arc::default(),
             state: watch::Sender::new(State::default()),
+            server: watch::Sender::new(server),
         };
+        let server = proxy.server.subscribe();
         let (connections, state) = (Arc::clone(&proxy.connections), proxy.state.clone());
         tokio::spawn(async move {
             loop {
                 let (client, _) = listener.accept().await.unwrap();
                 let number = connections.fetch_add(1, Ordering::SeqCst);
-                tokio::spawn(connect(client, server.clone(), number, state.subscribe()));
+                let server = server.borrow().clone();
+                tokio::spawn(connect(client, server, number, state.subscribe()));
             }
         });
         proxy
+    }
+
+    /// Sends new connections to another `host:port`, as a Service does. The others stay.
+    pub(crate) fn lead_to(&self, server: String) {
+        self.server.send_replace(server);
     }
 
     /// Closes all connections and rejects new ones, or accepts new ones again.
