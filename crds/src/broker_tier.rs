@@ -24,9 +24,7 @@ use crate::{
     category = "orlop",
     derive = "PartialEq",
     doc = "Message broker with its queues.",
-    validation = kube::core::Rule::new(
-        "self.metadata.name.size() <= 52 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')"
-    ).message("`metadata.name` must be at most 52 lowercase letters, digits and dashes, start with a letter and not end with a dash"),
+    validation = kube::core::Rule::new(rules::SHORT_NAME).message(rules::SHORT_NAME_MESSAGE),
     printcolumn(name = "Nodes", type_ = "string", json_path = ".status.summary"),
     printcolumn(name = "Endpoint", type_ = "string", json_path = ".status.endpoint")
 )]

@@ -16,6 +16,8 @@ pub enum ConditionType {
     Released,
     /// The number of replicas follows the load. Only with `scale`. Kubernetes uses the same name.
     ScalingActive,
+    /// A restore can reach the present state of the database. Only with `backup`.
+    DataProtected,
 }
 
 impl ConditionType {
@@ -27,6 +29,7 @@ impl ConditionType {
             Self::Stalled => "Stalled",
             Self::Released => "Released",
             Self::ScalingActive => "ScalingActive",
+            Self::DataProtected => "DataProtected",
         }
     }
 }

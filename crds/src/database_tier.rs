@@ -1,9 +1,14 @@
 //! DatabaseTier: a database that Orlop runs, or an existing one.
 
+mod backups;
+
+use std::collections::BTreeMap;
+
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use self::backups::{Backups, BackupsStatus, RestoreDrill, S3Store, Store, VolumeStore};
 use crate::{
     Quantity,
     pod::{PodOptions, Resources},
@@ -23,9 +28,7 @@ use crate::{
     category = "orlop",
     derive = "PartialEq",
     doc = "PostgreSQL database that Orlop runs, or an existing database.",
-    validation = kube::core::Rule::new(
-        "self.metadata.name.size() <= 52 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')"
-    ).message("`metadata.name` must be at most 52 lowercase letters, digits and dashes, start with a letter and not end with a dash"),
+    validation = kube::core::Rule::new(rules::SHORT_NAME).message(rules::SHORT_NAME_MESSAGE),
     printcolumn(name = "Nodes", type_ = "string", json_path = ".status.summary"),
     printcolumn(name = "Endpoint", type_ = "string", json_path = ".status.endpoint")
 )]
@@ -40,6 +43,10 @@ use crate::{
         "message": "`deletion` must not be set with `external`, because Orlop does not delete an existing database"
     },
     {
+        "rule": "!(has(self.external) && has(self.backup))",
+        "message": "`backup` must not be set with `external`, because Orlop does not run that database"
+    },
+    {
         "rule": "has(self.postgres) == has(oldSelf.postgres)",
         "message": "`postgres` and `external` cannot be replaced by each other, because the data would not move; create another database"
     }
@@ -52,6 +59,10 @@ pub struct DatabaseTierSpec {
     /// Existing database that Orlop does not run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external: Option<ExternalDatabase>,
+
+    /// Backups, which a Restore needs. Not allowed with `external`. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup: Option<Backups>,
 
     /// Whether data and credentials stay when this object is deleted. A new object with the same
     /// name uses them again. Not allowed with `external`. Default: `Keep`.
@@ -69,15 +80,16 @@ impl DatabaseTierSpec {
     }
 }
 
-/// PostgreSQL with one node.
+/// PostgreSQL with one primary and its standbys.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = [
     rules::immutable("version", "'17'", "database")
 ]))]
 pub struct Postgres {
-    /// Container image that is compatible with the official one of the same major version. Default:
-    /// the image that Orlop provided when the database was created.
+    /// Container image that is compatible with the official one of the same major version. With
+    /// `standbys`, `parameters`, `extensions`, `pooler` or `backup`, it also needs the programs that
+    /// Orlop's image has for them. Default: Orlop's image, in the version of the last restart.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512), regex(pattern = rules::IMAGE))]
     pub image: Option<String>,
@@ -86,7 +98,13 @@ pub struct Postgres {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<PostgresVersion>,
 
-    /// Size of the volume. It can grow if the storage class allows it. Default: 1Gi.
+    /// Number of copies beside the primary, spread over zones. A commit waits for one of them, they
+    /// answer reads, and one takes over when the primary fails. Default: 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0, max = 8))]
+    pub standbys: Option<i32>,
+
+    /// Size of each node's volume. It can grow if the storage class allows it. Default: 1Gi.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::quantity_between("256Mi", "64Ti")))]
     pub storage: Option<Quantity>,
@@ -100,10 +118,52 @@ pub struct Postgres {
     /// Default: no requests and limits, and buffers for 512Mi memory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
+
+    /// Settings of PostgreSQL, for example `work_mem: 64MB`. They replace those that follow from the
+    /// memory. A change restarts the nodes. Default: none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("maxProperties" = 128))]
+    pub parameters: BTreeMap<String, ParameterValue>,
+
+    /// Extensions that are created in the database, for example `vector` or `pg_trgm`. A change
+    /// restarts the nodes. An extension that leaves the list is not dropped. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(
+        length(max = 64),
+        inner(length(min = 1, max = 63), regex(pattern = rules::HEADER_WORD))
+    )]
+    pub extensions: Vec<String>,
+
+    /// PgBouncer, which lets many clients share few connections, one transaction at a time. Its
+    /// address is `pooled-uri` in the binding. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pooler: Option<Pooler>,
+}
+
+/// Value of a setting, as text: `"200"`, `64MB`, `"on"`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline)]
+pub struct ParameterValue(#[schemars(length(max = 1024))] pub String);
+
+/// Pool of connections on each node.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Pooler {
+    /// Number of connections to PostgreSQL that the clients share. Default: 20.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 1000))]
+    pub connections: Option<i32>,
+}
+
+impl Pooler {
+    pub const DEFAULT_CONNECTIONS: i32 = 20;
 }
 
 impl Postgres {
     pub const DEFAULT_STORAGE: &str = "1Gi";
+    pub const DEFAULT_STANDBYS: i32 = 0;
+    pub const STANDBYS_MAX: i32 = 8;
 
     #[must_use]
     pub fn version(&self) -> PostgresVersion {
@@ -134,7 +194,7 @@ impl PostgresVersion {
 #[serde(rename_all = "camelCase")]
 pub struct ExternalDatabase {
     /// Name of a Secret in the same namespace with the keys `type`, `host`, `port`, `database`,
-    /// `username`, `password` and `uri`.
+    /// `username`, `password` and `uri`, and optionally `read-uri` with the address of its standbys.
     #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
     pub secret_name: String,
 }
@@ -151,7 +211,78 @@ crate::status! {
         /// Values in use, including defaults.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub effective: Option<EffectiveDatabase>,
+        /// The node that accepts writes, or did so last. Absent until the database has started.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub primary: Option<Primary>,
+        /// Content of the store. Absent without a backup.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub backup: Option<BackupsStatus>,
+        /// The running or the last restore.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub restore: Option<RestoreRecord>,
+        /// Data that restores have replaced. It stays until they are confirmed.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub old_data: Vec<OldData>,
     }
+}
+
+/// The primary of a database.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Primary {
+    /// Name of its pod.
+    pub pod: String,
+    /// Time at which it became the primary. Absent without standbys. The annotation
+    /// `orlop.dev/switchover` with this value asks for one switchover.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<String>,
+}
+
+impl Primary {
+    /// Annotation of a DatabaseTier that asks for a switchover. Its value is [`Self::since`], so it
+    /// does nothing once another node is the primary.
+    pub const SWITCHOVER_ANNOTATION: &str = "orlop.dev/switchover";
+}
+
+/// Progress of a restore.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RestoreRecord {
+    /// Name of the Restore.
+    pub name: String,
+    /// UID of the Restore.
+    pub uid: String,
+    /// `Stopping`: the standbys stop. `Replacing`: the primary stops, and a Job replaces its data.
+    /// `Starting`: that node starts again. `Ended`: the standbys follow it.
+    pub step: RestoreStep,
+    /// Number of the node whose data is replaced.
+    pub node: u8,
+    /// What the Job has restored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub result: Option<String>,
+    /// Why the restore has failed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failure: Option<String>,
+}
+
+/// Step of a restore.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub enum RestoreStep {
+    Stopping,
+    Replacing,
+    Starting,
+    Ended,
+}
+
+/// Data that a restore has replaced.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct OldData {
+    /// Name of the Restore.
+    pub restore: String,
+    /// Number of the node whose volume has the data.
+    pub node: u8,
 }
 
 /// Values in use, including the defaults and the values that cannot be changed.

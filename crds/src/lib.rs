@@ -12,6 +12,7 @@
 pub mod api;
 pub mod app_platform;
 pub mod app_service;
+pub mod backup;
 pub mod broker_tier;
 pub mod cache_tier;
 pub mod cause;
@@ -28,6 +29,7 @@ pub mod prune;
 pub mod quantity;
 pub mod reason;
 pub mod release;
+pub mod restore;
 pub mod rules;
 pub mod status;
 pub mod tier;
@@ -36,6 +38,7 @@ pub mod worker_pool;
 pub use api::Api;
 pub use app_platform::{AppPlatform, AppPlatformSpec, AppPlatformStatus};
 pub use app_service::{AppService, AppServiceSpec, AppServiceStatus};
+pub use backup::{Backup, BackupSpec, BackupStatus};
 pub use broker_tier::{BrokerTier, BrokerTierSpec, BrokerTierStatus};
 pub use cache_tier::{CacheTier, CacheTierSpec, CacheTierStatus};
 pub use cause::RootCause;
@@ -46,6 +49,7 @@ pub use duration::Duration;
 pub use prune::PruneRecord;
 pub use quantity::Quantity;
 pub use reason::Reason;
+pub use restore::{Restore, RestoreSpec, RestoreStatus};
 pub use status::CommonStatus;
 pub use tier::{BindingReference, DeletionPolicy};
 pub use worker_pool::{WorkerPool, WorkerPoolSpec, WorkerPoolStatus};
@@ -63,7 +67,9 @@ pub const VERSION: &str = "v1alpha1";
 #[macro_export]
 macro_rules! for_each_kind {
     ($with:ident) => {
-        $with! { AppPlatform, AppService, BrokerTier, CacheTier, DatabaseTier, WorkerPool }
+        $with! {
+            AppPlatform, AppService, Backup, BrokerTier, CacheTier, DatabaseTier, Restore, WorkerPool
+        }
     };
 }
 

@@ -36,6 +36,11 @@ pub enum Reason {
     ProbeFailing,
     MigrationFailed,
     JobFailed,
+    RestoreRefused,
+    RestoreFailed,
+    BackupFailed,
+    BackupExpired,
+    ArchiveFailing,
     QueueMissing,
     DependencyMissing,
     BindingMissing,
@@ -50,13 +55,14 @@ pub enum Reason {
     AwaitingPromotion,
     Draining,
     Migrating,
+    Restoring,
     Starting,
     Progressing,
     Available,
 }
 
 impl Reason {
-    pub const ALL: [Self; 41] = [
+    pub const ALL: [Self; 47] = [
         Self::NameTaken,
         Self::InvalidSpec,
         Self::ApplyFailed,
@@ -81,6 +87,11 @@ impl Reason {
         Self::ProbeFailing,
         Self::MigrationFailed,
         Self::JobFailed,
+        Self::RestoreRefused,
+        Self::RestoreFailed,
+        Self::BackupFailed,
+        Self::BackupExpired,
+        Self::ArchiveFailing,
         Self::QueueMissing,
         Self::DependencyMissing,
         Self::BindingMissing,
@@ -95,6 +106,7 @@ impl Reason {
         Self::AwaitingPromotion,
         Self::Draining,
         Self::Migrating,
+        Self::Restoring,
         Self::Starting,
         Self::Progressing,
         Self::Available,
@@ -127,6 +139,11 @@ impl Reason {
             Self::ProbeFailing => "ProbeFailing",
             Self::MigrationFailed => "MigrationFailed",
             Self::JobFailed => "JobFailed",
+            Self::RestoreRefused => "RestoreRefused",
+            Self::RestoreFailed => "RestoreFailed",
+            Self::BackupFailed => "BackupFailed",
+            Self::BackupExpired => "BackupExpired",
+            Self::ArchiveFailing => "ArchiveFailing",
             Self::QueueMissing => "QueueMissing",
             Self::DependencyMissing => "DependencyMissing",
             Self::BindingMissing => "BindingMissing",
@@ -141,6 +158,7 @@ impl Reason {
             Self::AwaitingPromotion => "AwaitingPromotion",
             Self::Draining => "Draining",
             Self::Migrating => "Migrating",
+            Self::Restoring => "Restoring",
             Self::Starting => "Starting",
             Self::Progressing => "Progressing",
             Self::Available => "Available",
@@ -170,7 +188,7 @@ impl Reason {
                 "a Secret of `edge.tls` has a certificate that the edge cannot use, or one that has expired"
             }
             Self::DataConflict => {
-                "the volumes of a cache contain data that does not belong together"
+                "the volumes or the backups of a data service contain data that does not belong together"
             }
             Self::TooFewZones => {
                 "a zone would contain half of the primaries of a cache or more, or two nodes of one shard"
@@ -201,6 +219,16 @@ impl Reason {
                 "the migration before the first revision has failed in all attempts"
             }
             Self::JobFailed => "a job that runs once has failed in all attempts",
+            Self::RestoreRefused => "a Restore cannot reach its target, and has changed nothing",
+            Self::RestoreFailed => {
+                "a restore or a test of the backups has failed, and has changed nothing"
+            }
+            Self::BackupFailed => "a backup has failed, or its store cannot be used",
+            Self::BackupExpired => "the store no longer has the backup",
+            Self::ArchiveFailing => {
+                "changes of a database do not reach the store, and fill its volume meanwhile"
+            }
+            Self::Restoring => "a Restore replaces the data of a database",
             Self::QueueMissing => "the queue of the workers does not exist on the broker",
             Self::DependencyMissing => {
                 "a component or an object that the spec refers to does not exist"
@@ -281,6 +309,15 @@ impl Reason {
                 "correct the cause, then try again with `orlop release promote`, or correct `release.migrate`"
             }
             Self::JobFailed => "correct the job, or delete its Job to run it again",
+            Self::RestoreRefused => "create a Restore with another name and a reachable target",
+            Self::RestoreFailed => "read the log of the Job, correct the cause, and try again",
+            Self::BackupFailed => "read the log of the backup server, and correct the cause",
+            Self::BackupExpired => {
+                "delete the Backup; raise `backup.keep` to keep later ones longer"
+            }
+            Self::ArchiveFailing => {
+                "check the backup server and its store, or remove `backup` to free the volume"
+            }
             Self::QueueMissing => {
                 "add the queue to the `queues` of the broker, or correct `source`"
             }
@@ -305,6 +342,7 @@ impl Reason {
             Self::Forming
             | Self::Draining
             | Self::Migrating
+            | Self::Restoring
             | Self::Starting
             | Self::Progressing => "wait",
             Self::Available => "nothing to do",
@@ -324,6 +362,7 @@ impl Reason {
                 | Self::AwaitingPromotion
                 | Self::Draining
                 | Self::Migrating
+                | Self::Restoring
                 | Self::Starting
                 | Self::Progressing
                 | Self::Available

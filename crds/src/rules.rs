@@ -35,6 +35,8 @@ pub(crate) const FILE_PATH: &str = URL_PATH;
 /// HTTP URL with an optional port and path.
 pub(crate) const HTTP_ADDRESS: &str =
     "^http://[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?(/[-a-zA-Z0-9._~/]*)?$";
+/// HTTPS URL with an optional port and without a path.
+pub(crate) const HTTPS_HOST: &str = "^https://[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?/?$";
 /// Form of a cron schedule. The API server checks the numbers.
 pub(crate) const SCHEDULE: &str = concat!(
     "^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)",
@@ -76,6 +78,11 @@ pub(crate) const ADDRESS_RANGE: &str =
     "^([0-9]{1,3}(\\.[0-9]{1,3}){3}(/[0-9]{1,2})?|[0-9a-f]*:[0-9a-f:]+(/[0-9]{1,3})?)$";
 /// Prefix of the keys in a cache. A `{` would change the slot of a key.
 pub(crate) const KEY_PREFIX: &str = "^[-a-zA-Z0-9_.:/]+$";
+
+/// CEL rule for the name of an object whose own objects add a suffix to it.
+pub(crate) const SHORT_NAME: &str =
+    "self.metadata.name.size() <= 52 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')";
+pub(crate) const SHORT_NAME_MESSAGE: &str = "`metadata.name` must be at most 52 lowercase letters, digits and dashes, start with a letter and not end with a dash";
 
 /// CEL rule for services: the number of replicas is either fixed or scaled.
 pub(crate) fn scale_or_replicas() -> Value {
@@ -390,6 +397,9 @@ pub fn pattern_meaning(pattern: &str) -> Option<&'static str> {
         }
         HTTP_ADDRESS => {
             "an address such as http://prometheus.monitoring:9090, with an optional path"
+        }
+        HTTPS_HOST => {
+            "an address such as https://minio.storage:9000, with https and without a path"
         }
         SCHEDULE => {
             "a cron schedule: minute, hour, day of the month, month and day of the week, such as 30 3 * * *, or @daily"

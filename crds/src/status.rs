@@ -54,7 +54,8 @@ macro_rules! status {
             #[serde(default, skip_serializing_if = "Option::is_none")]
             pub observed_generation: Option<i64>,
             /// State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
-            /// `Released`, and a service with `scale` adds `ScalingActive`.
+            /// `Released`, a service with `scale` adds `ScalingActive`, and a database with `backup`
+            /// adds `DataProtected`.
             #[serde(default, skip_serializing_if = "Vec::is_empty")]
             #[schemars(extend(
                 "x-kubernetes-list-type" = "map",

@@ -11,7 +11,7 @@ use orlop_crds::{
     app_platform::{ConcurrencyPolicy, JobComponent},
     broker_tier::{DeadLetter, RabbitMq, Retry},
     cache_tier::Valkey,
-    database_tier::{Postgres, PostgresVersion},
+    database_tier::{Backups, Pooler, Postgres, PostgresVersion, RestoreDrill, S3Store},
     edge::{Edge, Route},
     job::{JobCheck, Migrate},
     pod::{CpuScale, ServiceTemplate},
@@ -120,6 +120,15 @@ fn descriptions_name_the_defaults_of_the_code() {
     let database = default_below(&texts, "DatabaseTier.spec.postgres");
     database("version", &PostgresVersion::default().as_str());
     database("storage", &Postgres::DEFAULT_STORAGE);
+    database("standbys", &Postgres::DEFAULT_STANDBYS);
+    database("pooler.connections", &Pooler::DEFAULT_CONNECTIONS);
+
+    let backup = default_below(&texts, "DatabaseTier.spec.backup");
+    backup("schedule", &Backups::DEFAULT_SCHEDULE);
+    backup("keep", &Backups::DEFAULT_KEEP);
+    backup("store.s3.region", &S3Store::DEFAULT_REGION);
+    let query = format!("`{}`", RestoreDrill::DEFAULT_QUERY);
+    backup("restoreDrill.query", &query);
 
     let workers = default_below(&texts, "WorkerPool.spec");
     workers("concurrency", &WorkerPoolSpec::DEFAULT_CONCURRENCY);

@@ -70,6 +70,12 @@ impl Connection {
         self
     }
 
+    /// Sends this bearer token with the requests (RFC 6750).
+    pub(crate) fn with_token(mut self, token: &str) -> Self {
+        self.authorization = Some(format!("Bearer {token}"));
+        self
+    }
+
     /// Sends a request and reads the whole answer.
     pub(crate) async fn ask(
         &mut self,

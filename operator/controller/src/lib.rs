@@ -10,6 +10,7 @@
 mod api_error;
 mod apply;
 mod args;
+mod certificate;
 mod client;
 mod controller;
 mod error_chain;

@@ -2,21 +2,24 @@
 
 use std::{collections::BTreeSet, fmt::Debug, sync::Arc};
 
+use anyhow::Context as _;
 use futures::{StreamExt as _, TryStreamExt as _, future::join, stream};
 use k8s_openapi::{
     NamespaceResourceScope,
     api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Secret},
 };
 use kube::{Api, Client, Resource, api::ListParams};
-use orlop_plan::{Entropy, Kind, Object, ObjectName, Observed, Owner, Reconciler};
+use orlop_crds::Restore;
+use orlop_plan::{Entropy, Kind, Object, ObjectName, Observed, Owner, Reconcile as _, Reconciler};
 use serde::de::DeserializeOwned;
 
 use crate::{
+    certificate,
     client::{CallError, call},
     controller::Context,
     events::{probe_events, refusals},
     informers::{Informers, Watched},
-    key::ObjectKey,
+    key::{ObjectKey, Reader},
     kinds::Primary,
 };
 
@@ -37,7 +40,7 @@ pub(crate) async fn observe<K: Primary>(
     object: &K,
     reconciler: &Reconciler<'_, K>,
     context: &Context,
-) -> Result<Observed, CallError> {
+) -> anyhow::Result<Observed> {
     let Context {
         client,
         informers,
@@ -63,6 +66,7 @@ pub(crate) async fn observe<K: Primary>(
         pods: of_owner(informers, &owner),
         endpoint_slices: of_owner(informers, &owner),
         quotas: quotas.into_iter().map(Arc::unwrap_or_clone).collect(),
+        restores: restores(informers, &reader),
         entropy: Entropy::new(rand::random()),
         ..Observed::of_owner(children, &owner)
     };
@@ -76,6 +80,9 @@ pub(crate) async fn observe<K: Primary>(
     for object in read_all(client, namespace, unwatched).await? {
         observed.add(object, &owner);
     }
+    let hosts = reconciler.needs_certificate(&observed);
+    let certificate = hosts.map(certificate::generate).transpose();
+    observed.certificate = certificate.context("failed to generate a certificate")?;
     if reconciler.needs_pods_with_claims(&observed) {
         observed.pods_with_claims = pods_with_claims(client, namespace).await?;
     }
@@ -90,6 +97,14 @@ pub(crate) async fn observe<K: Primary>(
     let sources = reconciler.sources(&observed);
     observed.snapshots = pollers.snapshots(&reader, sources);
     Ok(observed)
+}
+
+/// The Restores that this object executes.
+fn restores(informers: &Informers, (kind, key): &Reader) -> Vec<Restore> {
+    let target = Some(ObjectName::new(*kind, &key.name));
+    let restores = informers.store::<Restore>().in_namespace(&key.namespace);
+    let own = restores.into_iter().filter(|it| it.target() == target);
+    own.map(Arc::unwrap_or_clone).collect()
 }
 
 /// Lists the pods of the namespace that have not ended, and keeps those with a claim.

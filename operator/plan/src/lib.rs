@@ -25,10 +25,10 @@ mod release;
 
 pub use self::{
     engine::{
-        Adoption, Answer, ConditionUpdate, Entropy, Failure, Invalid, Notice, NoticeLevel,
-        Observed, Password, Plan, ProbeFailure, ProbeKill, ReadFailure, Readiness, Reconcile,
-        Reconciler, Refusal, Report, Snapshot, Source, Write, Writes, adds_owner_reference,
-        admitted_changes, diff::fingerprint,
+        Adoption, Answer, Certificate, ConditionUpdate, Entropy, Failure, Invalid, Notice,
+        NoticeLevel, Observed, Password, Plan, ProbeFailure, ProbeKill, ReadFailure, Readiness,
+        Reconcile, Reconciler, Refusal, Report, Snapshot, Source, Write, Writes,
+        adds_owner_reference, admitted_changes, diff::fingerprint,
     },
     kinds::{
         broker::{
@@ -39,7 +39,10 @@ pub use self::{
             self,
             protocol::{ValkeyNode, ValkeySource, ValkeyTask},
         },
-        database::DatabaseLogin,
+        database::{
+            DatabaseLogin, Names as DatabaseNames,
+            protocol::{PostgresReading, PostgresSource, PostgresTask},
+        },
         worker::{self, protocol::WorkersSource},
     },
     kube::{Kind, Object, ObjectName, Owner, labels, owners},

@@ -14,6 +14,8 @@ pub const PORT: u16 = 8080;
 /// Environment variable with the address of the database:
 /// `postgres://user:password@host:port/database`. Required.
 pub const DATABASE_URL: &str = "DATABASE_URL";
+/// Optional variable with the URL of the database's standbys.
+pub const DATABASE_READ_URL: &str = "DATABASE_READ_URL";
 /// Environment variable with the address of a cache server or of any node of a cluster:
 /// `redis://user:password@host:port`. Default: no cache.
 pub const REDIS_URL: &str = "REDIS_URL";
@@ -93,7 +95,7 @@ pub struct ApiLimits {
     /// Default: 262,144.
     pub body_bytes: u32,
     /// Maximum duration of a request, in milliseconds. A longer one is answered with 503. Default:
-    /// 5,000.
+    /// 12,000, so that a request outlasts a switchover of the database.
     pub request_millis: u32,
     /// Maximum duration of one SQL statement, in milliseconds. Default: 4,000.
     pub statement_millis: u32,
@@ -111,7 +113,7 @@ impl Default for ApiLimits {
             // An object has at most 48 fields, and most values are short.
             body_bytes: 256 * 1024,
             // Shorter than the timeout of most clients, so that they see the 503.
-            request_millis: 5_000,
+            request_millis: 12_000,
             statement_millis: 4_000,
             // Two replicas of two revisions stay below PostgreSQL's default of 100 connections.
             connections: 10,

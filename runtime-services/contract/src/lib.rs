@@ -5,6 +5,7 @@
 
 pub mod api;
 pub mod cache;
+pub mod postgres;
 pub mod queue;
 pub mod types;
 pub mod worker;

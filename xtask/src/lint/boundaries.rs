@@ -10,7 +10,7 @@ use crate::{cargo, command};
 const LIMIT: Duration = Duration::from_mins(1);
 
 /// Crates of the workspace, each with those that it must not depend on, directly or indirectly.
-const BOUNDARIES: [(&str, &[&str]); 8] = [
+const BOUNDARIES: [(&str, &[&str]); 9] = [
     (
         "orlop-api",
         &[
@@ -46,6 +46,16 @@ const BOUNDARIES: [(&str, &[&str]); 8] = [
     (
         "orlop-plan",
         &["tokio", "hyper", "kube-client", "rand", "getrandom"],
+    ),
+    (
+        "orlop-postgres-agent",
+        &[
+            "kube",
+            "kube-core",
+            "k8s-openapi",
+            "orlop-crds",
+            "orlop-plan",
+        ],
     ),
     (
         "orlop-telemetry",

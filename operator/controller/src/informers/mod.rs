@@ -21,21 +21,26 @@ use k8s_openapi::{
         apps::v1::{ControllerRevision, Deployment, StatefulSet},
         autoscaling::v2::HorizontalPodAutoscaler,
         batch::v1::{CronJob, Job},
-        core::v1::{ConfigMap, Pod, ResourceQuota, Service},
+        core::v1::{ConfigMap, Pod, ResourceQuota, Service, ServiceAccount},
         discovery::v1::EndpointSlice,
         networking::v1::Ingress,
         policy::v1::PodDisruptionBudget,
+        rbac::v1::{Role, RoleBinding},
     },
 };
 use kube::Resource;
-use orlop_crds::{AppPlatform, AppService, BrokerTier, CacheTier, DatabaseTier, WorkerPool};
+use orlop_crds::{
+    AppPlatform, AppService, Backup, BrokerTier, CacheTier, DatabaseTier, Restore, WorkerPool,
+};
 use orlop_plan::{Kind, Object, Owner};
 use serde::de::DeserializeOwned;
 use tokio::{sync::watch as channel, task::JoinSet};
 
 pub(crate) use self::{queues::Queues, store::Store, watch::LIFETIME as WATCH_LIFETIME};
 use self::{
-    wake_ups::{autoscaler_changed, child_changed, primary_changed, quota_changed},
+    wake_ups::{
+        child_changed, config_map_changed, kept_field_changed, primary_changed, quota_changed,
+    },
     watch::{Selection, Watch, strip_autoscaler, strip_pod},
 };
 use crate::{controller::Context, key::ObjectKey};
@@ -59,7 +64,7 @@ macro_rules! informers {
     ($($own:ident),*) => {
         informers! {
             objects: $($own,)* ConfigMap, ControllerRevision, CronJob, Deployment, HorizontalPodAutoscaler,
-                Ingress, Job, PodDisruptionBudget, Service, StatefulSet;
+                Ingress, Job, PodDisruptionBudget, Role, RoleBinding, Service, ServiceAccount, StatefulSet;
             others: EndpointSlice, Pod, ResourceQuota;
         }
     };
@@ -187,13 +192,18 @@ impl Watches {
             context,
             namespace,
             Selection::Managed,
-            autoscaler_changed,
+            kept_field_changed,
         );
         self.spawn(autoscalers.stripped(strip_autoscaler));
-        let pods = Watch::<Pod>::new(context, namespace, Selection::Managed, child_changed);
+        let pods = Watch::<Pod>::new(context, namespace, Selection::Managed, kept_field_changed);
         self.spawn(pods.stripped(strip_pod));
+        self.spawn(Watch::new(
+            context,
+            namespace,
+            Selection::Managed,
+            config_map_changed,
+        ));
 
-        self.start_children::<ConfigMap>(context, namespace);
         self.start_children::<ControllerRevision>(context, namespace);
         self.start_children::<CronJob>(context, namespace);
         self.start_children::<Deployment>(context, namespace);
@@ -202,7 +212,10 @@ impl Watches {
         self.start_children::<Ingress>(context, namespace);
         self.start_children::<Job>(context, namespace);
         self.start_children::<PodDisruptionBudget>(context, namespace);
+        self.start_children::<Role>(context, namespace);
+        self.start_children::<RoleBinding>(context, namespace);
         self.start_children::<Service>(context, namespace);
+        self.start_children::<ServiceAccount>(context, namespace);
         self.start_children::<StatefulSet>(context, namespace);
     }
 

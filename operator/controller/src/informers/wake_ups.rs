@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use k8s_openapi::api::{autoscaling::v2::HorizontalPodAutoscaler, core::v1::ResourceQuota};
+use k8s_openapi::api::core::v1::{ConfigMap, ResourceQuota};
 use kube::Resource;
 use orlop_crds::CommonStatus;
 use orlop_plan::ObjectName;
@@ -23,23 +23,43 @@ pub(super) fn child_changed<T: Resource<DynamicType = ()>>(
 }
 
 /// Wakes the owner only if a field changes that is kept. The status of an autoscaler is written
-/// every few seconds.
-pub(super) fn autoscaler_changed(
-    change: &Change<HorizontalPodAutoscaler>,
+/// every few seconds, and so is an annotation on the pods of a database.
+pub(super) fn kept_field_changed<T: Resource<DynamicType = ()> + Clone + PartialEq>(
+    change: &Change<T>,
     informers: &Informers,
     queues: &Queues,
 ) {
-    let content = |state: &Arc<HorizontalPodAutoscaler>| {
-        let mut state = HorizontalPodAutoscaler::clone(state);
-        state.metadata.resource_version = None;
-        state
-    };
-    if change.before.as_ref().map(content) != change.after.as_ref().map(content) {
+    if differs_beside(change, &[]) {
         child_changed(change, informers, queues);
     }
 }
 
-/// Wakes the object itself and its AppPlatform. A change of its spec or its readiness also wakes
+/// Does not wake a database when Patroni only renews its lock or notes its position.
+pub(super) fn config_map_changed(
+    change: &Change<ConfigMap>,
+    informers: &Informers,
+    queues: &Queues,
+) {
+    if differs_beside(change, &["renewTime", "optime", "slots", "retain_slots"]) {
+        child_changed(change, informers, queues);
+    }
+}
+
+/// Whether more has changed than the resource version and these annotations.
+fn differs_beside<T: Resource + Clone + PartialEq>(change: &Change<T>, ignored: &[&str]) -> bool {
+    let content = |state: &Arc<T>| {
+        let mut state = T::clone(state);
+        let metadata = state.meta_mut();
+        metadata.resource_version = None;
+        if let Some(annotations) = &mut metadata.annotations {
+            annotations.retain(|name, _| !ignored.contains(&name.as_str()));
+        }
+        state
+    };
+    change.before.as_ref().map(content) != change.after.as_ref().map(content)
+}
+
+/// Wakes the object itself, its AppPlatform and its target. A change of its spec or its readiness also wakes
 /// the objects that refer to it.
 pub(super) fn primary_changed<K: Primary>(
     change: &Change<K>,
@@ -55,6 +75,9 @@ pub(super) fn primary_changed<K: Primary>(
         || is_ready(change.before.as_deref()) != is_ready(change.after.as_deref())
     {
         queues.add_readers(&key.namespace, &ObjectName::new(K::KIND, &key.name));
+    }
+    if let Some(ObjectName { kind, name }) = state.target() {
+        queues.add((kind, ObjectKey::new(&key.namespace, &name)));
     }
     queues.add((K::KIND, key));
 }
@@ -93,6 +116,7 @@ fn wake_waiting<K: Primary>(namespace: &str, informers: &Informers, queues: &Que
 
 #[cfg(test)]
 mod tests {
+    use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
     use orlop_crds::{AppPlatform, AppService};
     use orlop_plan::{Kind, labels};
     use serde_json::json;
@@ -188,7 +212,7 @@ mod tests {
         let cases = [(1, "True", 10, 1), (2, "True", 20, 0), (3, "False", 20, 1)];
         for (version, can_scale, percent, woken) in cases {
             let change = store.apply(autoscaler(version, can_scale, percent));
-            autoscaler_changed(&change, &informers, &queues);
+            kept_field_changed(&change, &informers, &queues);
             let names = drain::<AppService>(&queues).await;
             assert_eq!(names.len(), woken, "version {version}");
         }

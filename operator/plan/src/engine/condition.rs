@@ -27,6 +27,18 @@ pub struct ConditionUpdate {
     pub message: String,
 }
 
+impl ConditionUpdate {
+    /// The recorded state, for a pass that knows nothing new.
+    pub(crate) fn unchanged(condition: &Condition, kind: ConditionType) -> Option<Self> {
+        Some(Self {
+            kind,
+            status: condition.status == "True",
+            reason: Reason::parse(&condition.reason)?,
+            message: condition.message.clone(),
+        })
+    }
+}
+
 /// Conditions with their times. The transition time changes only with the status, but `Reconciling`
 /// begins again with each generation.
 pub(super) fn conditions(
@@ -139,19 +151,28 @@ pub(super) fn ready_changed(before: &[Condition], after: &[Condition]) -> Option
     })
 }
 
-/// Event for an autoscaler that has stopped working. `Ready` does not show that.
-pub(super) fn scaling_stopped(before: &[Condition], after: &[Condition]) -> Option<Notice> {
-    let stopped = |list| {
-        let condition = find(list, ConditionType::ScalingActive)?;
-        (condition.status == "False").then_some(condition)
+/// Events for an autoscaler or a backup that has stopped working. `Ready` does not show that.
+pub(super) fn stopped_working(before: &[Condition], after: &[Condition]) -> Vec<Notice> {
+    let notice = |(kind, action)| {
+        let stopped = |list| {
+            let condition = find(list, kind).filter(|it| it.status == "False")?;
+            let reason = Reason::parse(&condition.reason)?;
+            let is_starting = kind == ConditionType::DataProtected && reason.is_transient();
+            (!is_starting).then_some((reason, condition))
+        };
+        let (reason, condition) = stopped(after).filter(|_| stopped(before).is_none())?;
+        Some(Notice {
+            level: NoticeLevel::Warning,
+            reason,
+            action,
+            message: condition.message.clone(),
+        })
     };
-    let stopped_now = stopped(after).filter(|_| stopped(before).is_none())?;
-    Some(Notice {
-        level: NoticeLevel::Warning,
-        reason: Reason::parse(&stopped_now.reason)?,
-        action: "Scale",
-        message: stopped_now.message.clone(),
-    })
+    let watched = [
+        (ConditionType::ScalingActive, "Scale"),
+        (ConditionType::DataProtected, "Backup"),
+    ];
+    watched.into_iter().filter_map(notice).collect()
 }
 
 /// Kubernetes stores whole seconds. A finer time would differ after it was stored.

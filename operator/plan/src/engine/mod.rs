@@ -21,7 +21,7 @@ pub(crate) use data_services::ANSWER_AGE_MAX;
 pub use data_services::{Answer, Password, ReadFailure, Snapshot, Source};
 pub use diff::Writes;
 pub use entropy::Entropy;
-pub use observed::{Observed, ProbeFailure, ProbeKill, Refusal};
+pub use observed::{Certificate, Observed, ProbeFailure, ProbeKill, Refusal};
 pub use plan::{Failure, Notice, NoticeLevel, Plan, Write};
 pub use reconcile::{Reconcile, Reconciler};
 pub use report::{Readiness, Report};

@@ -11,9 +11,9 @@ use k8s_openapi::api::{
     discovery::v1::EndpointSlice,
 };
 
-use orlop_crds::{AppService, BrokerTier, CommonStatus};
+use orlop_crds::{AppService, Backup, BrokerTier, CommonStatus, DatabaseTier, Restore};
 
-use super::Entropy;
+use super::{Entropy, Password};
 use crate::{
     Snapshots,
     kube::{Kind, Object, ObjectName, Owner, owners::Ownership},
@@ -47,6 +47,12 @@ pub struct Observed {
     pub services: Vec<AppService>,
     /// Referenced BrokerTiers.
     pub brokers: Vec<BrokerTier>,
+    /// Referenced DatabaseTiers.
+    pub databases: Vec<DatabaseTier>,
+    /// Referenced Backups.
+    pub backups: Vec<Backup>,
+    /// Restores whose [target](crate::Reconcile::target) is the reconciled object.
+    pub restores: Vec<Restore>,
     /// Requested Secrets that exist.
     pub secrets: Vec<Secret>,
     /// Requested ConfigMaps that exist.
@@ -59,6 +65,17 @@ pub struct Observed {
     /// Last answers of the data services.
     pub snapshots: Snapshots,
     pub entropy: Entropy,
+    /// A new certificate, if the plan [needs one](crate::Reconcile::needs_certificate).
+    pub certificate: Option<Certificate>,
+}
+
+/// A certificate for servers and clients, in PEM. The key of its authority is not kept, so the
+/// authority vouches for nothing else.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Certificate {
+    pub authority: String,
+    pub certificate: String,
+    pub key: Password,
 }
 
 /// The newest `Unhealthy` event of a pod.
@@ -126,6 +143,8 @@ impl Observed {
             }
             Object::AppService(service) => self.services.push(*service),
             Object::BrokerTier(broker) => self.brokers.push(*broker),
+            Object::DatabaseTier(database) => self.databases.push(*database),
+            Object::Backup(backup) => self.backups.push(*backup),
             _ => (),
         }
         if is_ready {
@@ -149,6 +168,32 @@ impl Observed {
         let mut objects = self.children.iter().chain(&self.left_components);
         objects
             .find(|object| object.kind() == kind && object.metadata().name.as_deref() == Some(name))
+    }
+
+    pub(crate) fn pod(&self, name: &str) -> Option<&Pod> {
+        let mut pods = self.pods.iter();
+        pods.find(|pod| pod.metadata.name.as_deref() == Some(name))
+    }
+
+    /// A requested Secret, whoever owns it.
+    pub(crate) fn secret(&self, name: &str) -> Option<&Secret> {
+        let mut secrets = self.secrets.iter();
+        secrets.find(|secret| secret.metadata.name.as_deref() == Some(name))
+    }
+
+    pub(crate) fn claim(&self, name: &str) -> Option<&PersistentVolumeClaim> {
+        let mut claims = self.claims.iter();
+        claims.find(|claim| claim.metadata.name.as_deref() == Some(name))
+    }
+
+    pub(crate) fn database(&self, name: &str) -> Option<&DatabaseTier> {
+        let mut databases = self.databases.iter();
+        databases.find(|database| database.metadata.name.as_deref() == Some(name))
+    }
+
+    pub(crate) fn stateful_set(&self, name: &str) -> Option<&StatefulSet> {
+        self.stateful_sets()
+            .find(|object| object.metadata.name.as_deref() == Some(name))
     }
 
     pub(crate) fn deployments(&self) -> impl Iterator<Item = &Deployment> {

@@ -47,6 +47,12 @@ pub trait Reconcile:
         Vec::new()
     }
 
+    /// The object that executes this one, as a DatabaseTier does a Restore. It observes this object,
+    /// and gets a pass after each change of it.
+    fn target(&self) -> Option<ObjectName> {
+        None
+    }
+
     /// Names of the Secrets that the plan needs. The operator reads them one by one, since it may
     /// not list Secrets.
     fn secrets(_valid: &Self::Valid) -> Vec<String> {
@@ -63,6 +69,11 @@ pub trait Reconcile:
     /// all pods of the namespace. `observed` already has the objects of [`Self::configuration`].
     fn needs_pods_with_claims(_valid: &Self::Valid, _observed: &Observed) -> bool {
         false
+    }
+
+    /// Host names for a new certificate, if the plan needs one. A key cannot come from a pure function.
+    fn needs_certificate(_valid: &Self::Valid, _observed: &Observed) -> Option<Vec<String>> {
+        None
     }
 
     /// A field whose value cannot work with the observed objects. It has the same effect as an error
@@ -142,6 +153,11 @@ impl<'a, K: Reconcile> Reconciler<'a, K> {
     pub fn needs_pods_with_claims(&self, observed: &Observed) -> bool {
         let valid = self.valid.as_ref();
         valid.is_ok_and(|valid| K::needs_pods_with_claims(valid, observed))
+    }
+
+    /// Host names for [`Observed::certificate`].
+    pub fn needs_certificate(&self, observed: &Observed) -> Option<Vec<String>> {
+        K::needs_certificate(self.valid.as_ref().ok()?, observed)
     }
 
     /// Data services to poll. `observed` lacks only their snapshots.

@@ -174,7 +174,7 @@ pub(super) fn plan<K: Reconcile>(
         None => (before.to_vec(), recorded.and_then(|it| it.cause().cloned())),
     };
     notices.extend(condition::ready_changed(before, &conditions));
-    notices.extend(condition::scaling_stopped(before, &conditions));
+    notices.extend(condition::stopped_working(before, &conditions));
     status.set_common(generation, conditions, cause, pruning);
     fence::stamp(&mut writes, object.meta());
     Plan {

@@ -2,10 +2,12 @@
 //! `validate.rs` (the spec becomes a validated type), files that build the objects, and `status.rs`
 //! (the report on the observed state).
 
+mod backup;
 pub mod broker;
 pub mod cache;
 pub(crate) mod database;
 mod platform;
+mod restore;
 mod service;
 mod tier;
 pub mod worker;

@@ -5,7 +5,7 @@
 
 mod probes;
 
-use std::fmt;
+use std::{fmt, net::IpAddr};
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::{
@@ -151,6 +151,17 @@ pub(crate) fn has_ended(pod: &Pod) -> bool {
         .as_ref()
         .and_then(|status| status.phase.as_deref());
     matches!(phase, Some("Succeeded" | "Failed"))
+}
+
+/// `None` for a pod that has ended. Another pod may have its address.
+pub(crate) fn address(pod: &Pod) -> Option<IpAddr> {
+    let address = pod.status.as_ref()?.pod_ip.as_ref();
+    address.filter(|_| !has_ended(pod))?.parse().ok()
+}
+
+/// The last end of the pod's first container, which may run again.
+pub(crate) fn last_end(pod: &Pod) -> Option<&ContainerStateTerminated> {
+    last_termination(pod.status.as_ref()?.container_statuses.as_ref()?.first()?)
 }
 
 pub(crate) fn is_ready(pod: &Pod) -> bool {
@@ -330,7 +341,7 @@ fn crash_loop(status: &ContainerStatus, now: Timestamp) -> Option<Cause> {
     })
 }
 
-fn quoted(text: &str) -> String {
+pub(crate) fn quoted(text: &str) -> String {
     let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
     shorten(&line, QUOTED_CHARS_MAX)
 }

@@ -40,10 +40,13 @@ pub const FRESH_SINCE: &str = "orlop.dev/fresh-since";
 pub const SERVICE_NAME: &str = "kubernetes.io/service-name";
 /// Label: shard of a cache node, from 0.
 pub const SHARD: &str = "orlop.dev/shard";
-/// Label: index of a cache node in its shard, from 0.
+/// Label: index of a cache node in its shard, from 0, or of a further node of a database, from 1.
 pub const NODE_INDEX: &str = "orlop.dev/node-index";
-/// Label: `proxy` on the pods of a cache's proxy.
-pub const ROLE: &str = "orlop.dev/role";
+/// Label: `proxy` on the pods of a cache's proxy. On those of a database: `primary`, `standby`,
+/// `backup`, `restore` or `drill`.
+pub const ROLE: &str = orlop_contract::postgres::ROLE_LABEL;
+/// Annotation of Patroni's ConfigMaps: UID of the Restore after which they were created.
+pub const RESTORE: &str = "orlop.dev/restore";
 /// Annotation of the pods of a cache's proxy: their configuration, mounted as a file.
 pub const CACHE_CONFIG: &str = "orlop.dev/cache-config";
 /// Annotation: fingerprint of the applied object. It changes when a field is removed.

@@ -7,9 +7,10 @@ use k8s_openapi::{
         apps::v1::{ControllerRevision, Deployment, StatefulSet},
         autoscaling::v2::HorizontalPodAutoscaler,
         batch::v1::{CronJob, Job},
-        core::v1::{ConfigMap, PersistentVolumeClaim, Secret, Service},
+        core::v1::{ConfigMap, PersistentVolumeClaim, Secret, Service, ServiceAccount},
         networking::v1::Ingress,
         policy::v1::PodDisruptionBudget,
+        rbac::v1::{Role, RoleBinding},
     },
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
@@ -34,8 +35,11 @@ macro_rules! kinds {
             Job: Job,
             PersistentVolumeClaim: PersistentVolumeClaim,
             PodDisruptionBudget: PodDisruptionBudget,
+            Role: Role,
+            RoleBinding: RoleBinding,
             Secret: Secret,
             Service: Service,
+            ServiceAccount: ServiceAccount,
             StatefulSet: StatefulSet,
         }
     };

@@ -7,9 +7,10 @@ use k8s_openapi::{
         apps::v1::{DeploymentStrategy, RollingUpdateDeployment},
         core::v1::{
             Capabilities, Container, DownwardAPIVolumeFile, DownwardAPIVolumeSource, EnvVar,
-            HTTPGetAction, Lifecycle, LifecycleHandler, LocalObjectReference, ObjectFieldSelector,
-            PodSecurityContext, PodSpec, Probe, ResourceRequirements, SeccompProfile,
-            SecurityContext, SleepAction, Toleration, TopologySpreadConstraint, Volume,
+            EnvVarSource, HTTPGetAction, Lifecycle, LifecycleHandler, LocalObjectReference,
+            ObjectFieldSelector, PodSecurityContext, PodSpec, Probe, ResourceRequirements,
+            SeccompProfile, SecurityContext, SleepAction, Toleration, TopologySpreadConstraint,
+            Volume,
         },
         policy::v1::PodDisruptionBudgetSpec,
     },
@@ -106,6 +107,21 @@ pub(crate) fn http_probe(
         timeout_seconds: Some(2),
         failure_threshold: Some(failure_threshold),
         ..Probe::default()
+    }
+}
+
+/// The variable `POD_IP`.
+pub(crate) fn own_address() -> EnvVar {
+    EnvVar {
+        name: "POD_IP".to_owned(),
+        value_from: Some(EnvVarSource {
+            field_ref: Some(ObjectFieldSelector {
+                field_path: "status.podIP".to_owned(),
+                ..ObjectFieldSelector::default()
+            }),
+            ..EnvVarSource::default()
+        }),
+        ..EnvVar::default()
     }
 }
 

@@ -38,6 +38,14 @@ pub(crate) fn spec(template: PodTemplateSpec, attempts: i32, timeout: Duration) 
     let timeout = timeout.as_millis().div_ceil(1000).max(1);
     JobSpec {
         active_deadline_seconds: Some(i64::try_from(timeout).unwrap_or(i64::MAX)),
+        ..unlimited(template, attempts)
+    }
+}
+
+/// Such a Job for work whose duration grows with the data.
+pub(crate) fn unlimited(mut template: PodTemplateSpec, attempts: i32) -> JobSpec {
+    template.spec.get_or_insert_default().restart_policy = Some("Never".to_owned());
+    JobSpec {
         backoff_limit: Some(attempts - 1),
         completions: Some(1),
         parallelism: Some(1),
@@ -80,6 +88,13 @@ pub(crate) fn result(job: &Job, observed: &Observed) -> Option<Result<(), String
         (_, Some(last)) => last,
         (_, None) => "failed".to_owned(),
     }))
+}
+
+/// What the newest pod of the Job that has ended has written to its termination log.
+pub(crate) fn last_message<'a>(job: &'a Job, observed: &'a Observed) -> Option<&'a str> {
+    let ended = pods(job, observed).filter_map(diagnosis::last_end);
+    let newest = ended.max_by_key(|ended| ended.finished_at.as_ref().map(|time| time.0));
+    newest?.message.as_deref()
 }
 
 /// Time at which the Job ended.

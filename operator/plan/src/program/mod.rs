@@ -11,7 +11,7 @@ pub(crate) mod volumes;
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::{
-    Container, EnvVar, PodSpec, SecurityContext, Volume, VolumeMount,
+    Container, EnvFromSource, EnvVar, PodSpec, SecurityContext, Volume, VolumeMount,
 };
 use orlop_crds::pod::{FurtherContainer, Mount, PodExtensions, ProgramOptions};
 
@@ -33,6 +33,8 @@ pub(crate) struct Program<'a> {
 pub(crate) struct Bindings {
     /// A declared variable replaces one with the same name.
     pub(crate) env: Vec<EnvVar>,
+    /// Each declared variable replaces one of these too, also one from `envFrom`.
+    pub(crate) env_from: Vec<EnvFromSource>,
     pub(crate) volumes: Vec<Volume>,
     pub(crate) mounts: Vec<VolumeMount>,
 }
@@ -56,9 +58,10 @@ pub(crate) fn pod(program: &Program<'_>, main: Container) -> PodSpec {
     let mounts = own_mounts
         .chain(bindings.mounts.clone())
         .chain(volumes::mounts(&extensions.volumes));
+    let env_from = env_from.iter().map(|it| env::all(it, copies));
     let main = Container {
         env: non_empty(env::variables(&bindings.env, env, copies)),
-        env_from: non_empty(env_from.iter().map(|it| env::all(it, copies)).collect()),
+        env_from: non_empty(bindings.env_from.iter().cloned().chain(env_from).collect()),
         volume_mounts: non_empty(mounts.collect()),
         security_context: main
             .security_context
@@ -112,6 +115,7 @@ fn further(program: &Program<'_>, declared: &FurtherContainer) -> Container {
         command: non_empty(command.clone()),
         args: non_empty(args.clone()),
         env: non_empty(env::variables(&program.bindings.env, env, program.copies)),
+        env_from: non_empty(program.bindings.env_from.clone()),
         resources: resources.as_ref().and_then(pods::resources),
         volume_mounts: non_empty(mounts.collect()),
         security_context: Some(pods::restricted_container()),

@@ -7,9 +7,8 @@ use k8s_openapi::{
     api::{
         apps::v1::StatefulSet,
         core::v1::{
-            Affinity, ConfigMap, EnvVar, EnvVarSource, ObjectFieldSelector, PodAffinityTerm,
-            PodAntiAffinity, Probe, Secret, Service, ServicePort, ServiceSpec, TCPSocketAction,
-            TopologySpreadConstraint,
+            Affinity, ConfigMap, PodAffinityTerm, PodAntiAffinity, Probe, Secret, Service,
+            ServicePort, ServiceSpec, TCPSocketAction, TopologySpreadConstraint,
         },
         policy::v1::PodDisruptionBudget,
     },
@@ -320,7 +319,7 @@ fn node(
             "--cluster-announce-ip".to_owned(),
             "$(POD_IP)".to_owned(),
         ]),
-        env: vec![pod_ip()],
+        env: vec![pods::own_address()],
         ports: PORTS.map(|(name, number)| (name, i32::from(number))).into(),
         data_path: DATA_PATH,
         storage,
@@ -341,20 +340,6 @@ fn node(
         affinity: Some(avoid_own_shard(cache, shard)),
         spread: vec![spread_over_zones(cache, index)],
         config,
-    }
-}
-
-fn pod_ip() -> EnvVar {
-    EnvVar {
-        name: "POD_IP".to_owned(),
-        value_from: Some(EnvVarSource {
-            field_ref: Some(ObjectFieldSelector {
-                field_path: "status.podIP".to_owned(),
-                ..ObjectFieldSelector::default()
-            }),
-            ..EnvVarSource::default()
-        }),
-        ..EnvVar::default()
     }
 }
 

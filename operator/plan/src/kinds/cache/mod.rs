@@ -25,7 +25,6 @@ mod verification;
 mod workloads;
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
 use orlop_crds::{CacheTier, CacheTierStatus, Reason};
 
 pub use action::Action;
@@ -49,6 +48,7 @@ use crate::{
     ValkeyNode, ValkeySource, ValkeyTask, Writes,
     engine::{present_reason, soon},
     kinds::tier::{self, restarts},
+    kube::diagnosis,
 };
 
 /// Label that the API server copies from a node to its pods (KEP-4742).
@@ -178,9 +178,9 @@ fn source(cache: &ValidatedCache, observed: &Observed) -> Option<ValkeySource> {
     observed.get(Kind::Secret, &cache.tier.object_name("auth"))?;
     let credentials = CacheCredentials::of(cache, observed);
     let nodes = workloads::pods(cache, observed).into_iter().map(|name| {
-        let pod = restarts::pod(observed, &name);
+        let pod = observed.pod(&name);
         ValkeyNode {
-            address: pod.and_then(address),
+            address: pod.and_then(diagnosis::address),
             zone: pod.and_then(|pod| pod.metadata.labels.as_ref()?.get(ZONE_LABEL).cloned()),
             name,
         }
@@ -192,11 +192,4 @@ fn source(cache: &ValidatedCache, observed: &Observed) -> Option<ValkeySource> {
         user: ADMIN_USER.to_owned(),
         password: Password::new(credentials.admin_password().to_owned()),
     })
-}
-
-/// `None` for a pod that has ended. Another pod may have its address.
-fn address(pod: &Pod) -> Option<std::net::IpAddr> {
-    let status = pod.status.as_ref()?;
-    let ended = matches!(status.phase.as_deref(), Some("Failed" | "Succeeded"));
-    status.pod_ip.as_ref().filter(|_| !ended)?.parse().ok()
 }

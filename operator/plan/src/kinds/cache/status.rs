@@ -19,7 +19,6 @@ use super::{
 };
 use crate::{
     Observed, Readiness,
-    kinds::tier::restarts,
     kube::diagnosis::{self, Cause},
 };
 
@@ -161,9 +160,7 @@ impl View<'_> {
     fn node_pods(&self) -> Vec<&Pod> {
         let name = |(shard, index)| self.cache.shape.pod(shard, index);
         let names = self.size().positions().map(name);
-        names
-            .filter_map(|name| restarts::pod(self.observed, &name))
-            .collect()
+        names.filter_map(|name| self.observed.pod(&name)).collect()
     }
 
     fn all_ready(&self) -> bool {

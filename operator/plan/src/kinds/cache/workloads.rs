@@ -9,11 +9,7 @@ use super::{
     shape::{Formation, Shape},
     validate::ValidatedCache,
 };
-use crate::{
-    Kind, ObjectName, Observed,
-    kinds::tier::restarts::{pod, pod_name},
-    kube::diagnosis,
-};
+use crate::{Kind, ObjectName, Observed, kinds::tier::restarts::pod_name, kube::diagnosis};
 
 /// Shard and index of the nodes to create. A replica must avoid the zone of the first node of its
 /// shard, so it waits until the first nodes are scheduled.
@@ -24,8 +20,11 @@ pub(super) fn to_create(
     observed: &Observed,
 ) -> Vec<(u16, u16)> {
     let size = shape.running_size(formation);
-    let is_scheduled =
-        |shard| pod(observed, &shape.pod(shard, 0)).is_some_and(diagnosis::is_scheduled);
+    let is_scheduled = |shard| {
+        observed
+            .pod(&shape.pod(shard, 0))
+            .is_some_and(diagnosis::is_scheduled)
+    };
     let are_scheduled = (0..size.shards).all(is_scheduled);
     let effective = recorded.and_then(|status| status.effective.as_ref());
     let established = effective.filter(|_| formation.is_some_and(|it| it.formed));

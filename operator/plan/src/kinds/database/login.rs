@@ -1,8 +1,8 @@
 //! Access of the operator to a database that it runs.
 
+use orlop_contract::postgres::{DATABASE, PORT, USER, USER_PASSWORD};
 use orlop_crds::BindingReference;
 
-use super::{build::USER_PASSWORD, settings};
 use crate::{Settings, kinds::service};
 
 /// Only the password comes from the binding. So an edited Secret cannot lead the operator to another
@@ -23,9 +23,9 @@ impl DatabaseLogin {
     pub fn of(namespace: &str, tier: &str, operator: &Settings) -> Self {
         Self {
             host: service::host(tier, namespace, &operator.cluster_domain),
-            port: settings::PORT,
-            database: settings::DATABASE,
-            user: settings::USER,
+            port: PORT,
+            database: DATABASE,
+            user: USER,
             secret: BindingReference::of(tier).name,
             password_key: USER_PASSWORD,
         }

@@ -1,7 +1,28 @@
-//! DatabaseTier: PostgreSQL with one primary on a volume, or the binding of an external database.
+//! DatabaseTier: PostgreSQL with its standbys and backups, or the binding of an external database.
+//!
+//! Each node is a StatefulSet with one pod, in which `orlop-postgres-agent` runs PostgreSQL. With
+//! standbys, Patroni elects the primary. A backup server beside the nodes archives the log and makes
+//! the backups. None of that needs the operator, which only changes the set of nodes, restarts them
+//! in a safe order, and executes Restores.
 
+mod agent;
+mod backups;
+mod binding;
 mod build;
+mod entry_point;
+mod external;
+pub(crate) mod keys;
 mod login;
+mod names;
+mod nodes;
+mod pass;
+mod patroni;
+mod plan;
+mod protection;
+pub(crate) mod protocol;
+mod restoring;
+mod runner;
+pub(crate) mod server;
 mod settings;
 mod status;
 mod validate;
@@ -9,15 +30,16 @@ mod validate;
 use jiff::Timestamp;
 use orlop_crds::{DatabaseTier, DatabaseTierStatus};
 
-pub use self::login::DatabaseLogin;
+pub(crate) use self::binding::READ_URL;
 use self::{
-    build::{AUTH, BINDING, DesiredObjects, STATEMENTS},
-    status::View,
+    backups::Backups,
+    keys::Keys,
+    protocol::PostgresSource,
     validate::{Engine, ValidatedDatabase},
 };
+pub use self::{login::DatabaseLogin, names::Names};
 use crate::{
-    Invalid, Kind, ObjectName, Observed, Reconcile, Report, Settings, Writes,
-    engine::next_while_starting,
+    Invalid, Kind, ObjectName, Observed, Reconcile, Report, Settings, Sources, kube::diagnosis,
 };
 
 impl Reconcile for DatabaseTier {
@@ -27,7 +49,14 @@ impl Reconcile for DatabaseTier {
     const CHILDREN: &'static [Kind] = &[
         Kind::Secret,
         Kind::ConfigMap,
+        Kind::CronJob,
+        Kind::Deployment,
+        Kind::Job,
+        Kind::PodDisruptionBudget,
+        Kind::Role,
+        Kind::RoleBinding,
         Kind::Service,
+        Kind::ServiceAccount,
         Kind::StatefulSet,
     ];
 
@@ -36,18 +65,56 @@ impl Reconcile for DatabaseTier {
     }
 
     fn secrets(database: &ValidatedDatabase) -> Vec<String> {
-        let own = [BINDING, AUTH, STATEMENTS].map(|part| database.tier.object_name(part));
-        let external = match &database.engine {
-            Engine::External { secret_name } => Some(secret_name.clone()),
-            Engine::Postgres(_) => None,
-        };
-        own.into_iter().chain(external).collect()
+        let (tier, names) = (&database.tier, Names(&database.tier.name));
+        let mut secrets = vec![tier.object_name(binding::BINDING), names.variables()];
+        match &database.engine {
+            Engine::External { secret_name } => secrets.push(secret_name.clone()),
+            Engine::Postgres(postgres) => {
+                let own = [build::AUTH, entry_point::STATEMENTS];
+                secrets.extend(own.map(|part| tier.object_name(part)));
+                secrets.push(names.keys());
+                let stores = postgres.backup.iter().map(|backup| &backup.store);
+                secrets.extend(stores.flat_map(server::secrets));
+            }
+        }
+        secrets
     }
 
     fn configuration(database: &ValidatedDatabase, observed: &Observed) -> Vec<ObjectName> {
-        let pod = database.tier.object_name("0");
-        let volumes = database.volumes();
-        volumes.map_or_else(Vec::new, |volumes| volumes.claims([pod], observed))
+        let Some(pass) = database.pass(observed) else {
+            return Vec::new();
+        };
+        let nodes = (0..=pass.postgres.standbys).chain(pass.existing());
+        let pods = nodes.map(|node| pass.names().pod(node));
+        let mut claims = pass.postgres.volumes.claims(pods, observed);
+        claims.extend(restoring::claim(pass));
+        claims.extend(Backups::of(pass).and_then(Backups::claim_name));
+        claims
+    }
+
+    fn needs_certificate(database: &ValidatedDatabase, observed: &Observed) -> Option<Vec<String>> {
+        let pass = database.pass(observed)?;
+        let (tier, names) = (pass.tier, pass.names());
+        let services = [tier.name.clone(), names.read(), names.backup()];
+        let domain = &pass.postgres.cluster_domain;
+        Keys::missing_certificate(tier, &names.keys(), &services, domain, observed)
+    }
+
+    fn sources(database: &ValidatedDatabase, observed: &Observed) -> Sources {
+        let pass = database.pass(observed);
+        let pass = pass.filter(|pass| runner::agent_image(*pass).is_some());
+        let source = pass.map(|pass| {
+            let address = |node| Some((node, diagnosis::address(pass.pod(node)?)?));
+            PostgresSource {
+                nodes: pass.with_pods().filter_map(address).collect(),
+                store: Backups::of(pass).map(|_| pass.host(&pass.names().backup())),
+                search: None,
+            }
+        });
+        Sources {
+            postgres: source,
+            ..Sources::default()
+        }
     }
 
     fn plan(
@@ -56,22 +123,19 @@ impl Reconcile for DatabaseTier {
         observed: &Observed,
         now: Timestamp,
     ) -> Report<DatabaseTierStatus> {
-        let DesiredObjects { objects, problem } = build::objects(database, observed);
-        // An incomplete external Secret does not delete the existing binding.
-        let binding = ObjectName::new(Kind::Secret, &database.tier.object_name(BINDING));
-        let mut writes = Writes::new(objects, [binding], recorded, observed);
-        if let Some(volumes) = database.volumes() {
-            writes.list.extend(volumes.writes(&database.tier, observed));
-        }
-        let view = View {
-            database,
-            observed,
-            now,
-        };
-        let readiness = view.readiness(problem);
-        Report {
-            wake_at: next_while_starting(readiness.reason(), now),
-            ..Report::new(view.status(), readiness, writes)
+        let tier = &database.tier;
+        match &database.engine {
+            Engine::External { secret_name } => {
+                external::plan(tier, secret_name, recorded, observed)
+            }
+            Engine::Postgres(postgres) => {
+                let pass = pass::Pass {
+                    tier,
+                    postgres,
+                    observed,
+                };
+                plan::plan(pass, now)
+            }
         }
     }
 }

@@ -1,19 +1,12 @@
 //! PostgreSQL's configuration. Its values follow from the memory and the volume.
 
+use std::collections::BTreeMap;
+
+use orlop_contract::postgres::{CONFIG_DIR, PORT, REPLICATION_USER, SOCKET_DIR};
 use orlop_crds::Quantity;
 
-use super::validate::ValidatedPostgres;
+use super::{runner::Start, validate::ValidatedPostgres};
 use crate::kinds::tier::Rendering;
-
-/// Mount path of the ConfigMap.
-pub(super) const CONFIG_DIR: &str = "/etc/orlop/postgres/config";
-pub(super) const CONFIG_FILE: &str = "/etc/orlop/postgres/config/postgresql.conf";
-/// Directory of the Unix socket. Client programs in the image expect it there.
-pub(super) const SOCKET_DIR: &str = "/var/run/postgresql";
-pub(super) const PORT: u16 = 5432;
-/// Name of the clients' database and of its owner.
-pub(super) const DATABASE: &str = "app";
-pub(super) const USER: &str = "app";
 
 const MIB: u64 = 1 << 20;
 /// Assumed memory if `resources` sets none.
@@ -31,7 +24,7 @@ const SHARED_MEMORY_MIN_MIB: u64 = 64;
 
 /// Clients connect to their own database with their password, with or without TLS. The superuser
 /// connects through the Unix socket only, which is not reachable from outside of the container.
-pub(super) const PG_HBA: &str = "\
+const PG_HBA: &str = "\
 # connection database user address method
 local all postgres trust
 host app app all scram-sha-256
@@ -95,8 +88,59 @@ fn tuning(postgres: &ValidatedPostgres, storage: &Quantity) -> Tuning {
     Tuning::of(memory_mib(postgres), storage_mib)
 }
 
-/// Content of `postgresql.conf`, for a volume of the size `storage`.
-pub(super) fn postgresql_conf(
+pub(super) fn max_connections(postgres: &ValidatedPostgres) -> u64 {
+    tuning(postgres, postgres.volumes.size()).max_connections
+}
+
+/// Names and contents of the configuration files, for a volume of the size `storage`.
+pub(super) fn files(
+    postgres: &ValidatedPostgres,
+    storage: &Quantity,
+    start: Start,
+) -> BTreeMap<String, String> {
+    let mut settings = postgresql_conf(postgres, storage, start.rendering());
+    let mut access = PG_HBA.to_owned();
+    if start == Start::Agent {
+        settings += &of_agent(storage);
+        access += &for_standbys();
+    }
+    BTreeMap::from([
+        ("postgresql.conf".to_owned(), settings),
+        ("pg_hba.conf".to_owned(), access),
+    ])
+}
+
+/// Standbys copy the log, and `pg_rewind` reads the files of the primary.
+fn for_standbys() -> String {
+    format!(
+        "\
+local replication {REPLICATION_USER} trust
+host replication {REPLICATION_USER} all scram-sha-256
+host postgres {REPLICATION_USER} all scram-sha-256
+"
+    )
+}
+
+/// - `hot_standby_feedback`: the primary keeps the rows that a query on a standby still reads.
+/// - `max_slot_wal_keep_size`: a standby that is away cannot fill the volume of the primary. It gets
+///   a new copy of the data instead.
+/// - The short intervals let a standby find a new primary, and a primary notice a lost standby,
+///   before Patroni's lock ends.
+fn of_agent(storage: &Quantity) -> String {
+    let for_slots = storage.units().unwrap_or_default() / MIB / 4;
+    format!(
+        "
+hot_standby_feedback = on
+max_slot_wal_keep_size = '{for_slots}MB'
+wal_retrieve_retry_interval = '500ms'
+wal_sender_timeout = '10s'
+wal_receiver_timeout = '10s'
+shared_preload_libraries = 'pg_stat_statements'
+"
+    )
+}
+
+fn postgresql_conf(
     postgres: &ValidatedPostgres,
     storage: &Quantity,
     rendering: Rendering,

@@ -1,133 +1,221 @@
-//! Status of a database: its state, its root cause and its address.
+//! Status of a database with nodes: its state, its root cause and its address.
 
 use jiff::Timestamp;
-use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod};
+use orlop_contract::postgres::{DATABASE, NodeState, PORT, Role, Space};
 use orlop_crds::{
-    BindingReference, DatabaseTierStatus, Reason, RootCause, database_tier::EffectiveDatabase,
+    BindingReference, CommonStatus as _, ConditionType, DatabaseTierStatus, Reason, Restore,
+    RootCause,
+    database_tier::{EffectiveDatabase, Primary, RestoreRecord, RestoreStep},
+    restore::RestorePhase,
 };
 
 use super::{
-    build::{self, SecretProblem},
-    validate::{Engine, ValidatedDatabase},
+    binding,
+    nodes::{Layout, Turn},
+    pass::Pass,
+    patroni::State,
+    protocol::PostgresReading,
+    restoring::{self, Stage},
 };
 use crate::{
-    Kind, Object, ObjectName, Observed, Readiness,
+    Kind, ObjectName, Readiness,
+    kinds::tier::restarts,
     kube::diagnosis::{self, Cause},
+    program::job,
 };
 
 /// State of a database in one pass.
 pub(super) struct View<'a> {
-    pub(super) database: &'a ValidatedDatabase,
-    pub(super) observed: &'a Observed,
+    pub(super) pass: Pass<'a>,
+    pub(super) state: &'a State,
+    pub(super) layout: &'a Layout,
+    pub(super) stage: Stage<'a>,
+    pub(super) reading: Option<&'a PostgresReading>,
     pub(super) now: Timestamp,
 }
 
 impl View<'_> {
-    pub(super) fn status(&self) -> DatabaseTierStatus {
-        let database = self.database;
-        let status = DatabaseTierStatus {
-            binding: Some(BindingReference::of(&database.tier.name)),
+    /// The node that accepts writes, or did so last.
+    pub(super) fn last_primary(&self) -> u8 {
+        self.layout.primary.or(self.state.writer).unwrap_or(0)
+    }
+
+    /// The fields that do not depend on backups and restores.
+    pub(super) fn status(&self, image: &str) -> DatabaseTierStatus {
+        let (pass, postgres) = (self.pass, self.pass.postgres);
+        let reached = postgres.volumes.reached(pass.observed);
+        let running = self.layout.nodes.iter().filter(|it| self.is_running(**it));
+        let primary = self.layout.primary.filter(|node| self.is_running(*node));
+        let primary = primary.map(|node| Primary {
+            pod: pass.names().pod(node),
+            since: self.state.since.clone().filter(|_| self.layout.has_patroni),
+        });
+        let host = pass.host(&pass.tier.name);
+        DatabaseTierStatus {
+            summary: Some(format!("{}/{}", running.count(), postgres.standbys + 1)),
+            endpoint: Some(binding::endpoint(&host, &PORT.to_string(), DATABASE)),
+            binding: Some(BindingReference::of(&pass.tier.name)),
+            effective: Some(EffectiveDatabase {
+                image: image.to_owned(),
+                version: postgres.version,
+                storage: reached.size,
+                storage_class_name: reached.class,
+                deletion: pass.tier.deletion,
+            }),
+            primary: primary.or_else(|| postgres.recorded.primary.clone()),
             ..DatabaseTierStatus::default()
-        };
-        match &database.engine {
-            Engine::Postgres(postgres) => {
-                let reached = postgres.volumes.reached(self.observed);
-                DatabaseTierStatus {
-                    summary: Some(format!("{}/1", i32::from(self.is_running()))),
-                    endpoint: Some(build::own_endpoint(database)),
-                    effective: Some(EffectiveDatabase {
-                        image: postgres.image.clone(),
-                        version: postgres.version,
-                        storage: reached.size,
-                        storage_class_name: reached.class,
-                        deletion: database.tier.deletion,
-                    }),
-                    ..status
-                }
-            }
-            Engine::External { secret_name } => {
-                let entries = build::external(secret_name, self.observed).unwrap_or_default();
-                let entry = |key| entries.get(key).map(String::as_str);
-                let address = || Some((entry("host")?, entry("port")?, entry("database")?));
-                DatabaseTierStatus {
-                    endpoint: address()
-                        .map(|(host, port, database)| build::endpoint(host, port, database)),
-                    ..status
-                }
-            }
         }
     }
 
-    pub(super) fn readiness(&self, problem: Option<SecretProblem>) -> Readiness {
-        match &self.database.engine {
-            Engine::Postgres(postgres) if self.is_running() => {
-                let remarks = postgres.volumes.remarks(self.observed);
-                Readiness::available(format!("the primary accepts connections{remarks}"))
-            }
-            Engine::Postgres(postgres) => postgres
-                .volumes
-                .explain(self.pod_cause(), self.observed)
-                .into(),
-            Engine::External { secret_name } => match problem {
-                None => Readiness::available(format!("the binding follows Secret '{secret_name}'")),
-                Some(problem) => self.secret_cause(secret_name, problem).into(),
-            },
+    /// `None` while the answer of the primary is missing. `is_changing`: whether a node still has to
+    /// restart.
+    pub(super) fn readiness(&self, turn: Option<Turn>, is_changing: bool) -> Option<Readiness> {
+        let (pass, postgres) = (self.pass, self.pass.postgres);
+        let cause = match self.stage {
+            Stage::Serving => self.full_volume().or_else(|| self.missing_node()),
+            Stage::Held(restore) => Some(self.held(restore)),
+            Stage::Alone(record) | Stage::Stopped(record) => Some(self.restoring(record)),
+        };
+        if let Some(cause) = cause.or_else(|| self.change(turn, is_changing)) {
+            return Some(postgres.volumes.explain(cause, pass.observed).into());
         }
+        if let Some(sentence) = self.states().find_map(|it| it.rejected.first()) {
+            let detail = format!("PostgreSQL runs without {}", diagnosis::quoted(sentence));
+            return Some(pass.tier.cause(Reason::InvalidSpec, detail).into());
+        }
+        let may_reject = !postgres.parameters.is_empty() || !postgres.extensions.is_empty();
+        if may_reject && self.states().all(|node| node.role != Role::Primary) {
+            let ready = postgres.recorded.condition(ConditionType::Ready);
+            let is_known = ready.is_some_and(|it| it.observed_generation == postgres.generation);
+            let detail = "the primary has not reported on `parameters` and `extensions` yet";
+            return (!is_known).then(|| pass.tier.cause(Reason::Starting, detail).into());
+        }
+        let mut remarks = postgres.volumes.remarks(pass.observed);
+        if self.states().any(|node| node.space == Space::NearlyFull) {
+            remarks += "; a volume is nearly full, so raise `postgres.storage`";
+        }
+        let message = format!("the primary accepts connections{remarks}");
+        Some(Readiness::available(message))
     }
 
-    fn pod_cause(&self) -> RootCause {
-        let pods: Vec<&Pod> = self.observed.pods.iter().collect();
-        let cause = diagnosis::diagnose(None, &pods, self.observed, self.now)
-            .filter(|cause| !is_recovering(cause))
-            .unwrap_or_else(|| Cause {
-                reason: Reason::Starting,
-                message: "the primary is starting".to_owned(),
-            });
-        let tier = &self.database.tier;
-        cause.at(
-            &tier.component,
-            &ObjectName::new(Kind::StatefulSet, &tier.name),
-        )
-    }
-
-    fn secret_cause(&self, secret_name: &str, problem: SecretProblem) -> RootCause {
-        let message = match problem {
-            SecretProblem::SecretMissing => "does not exist".to_owned(),
-            SecretProblem::KeysMissing(keys) => {
-                let keys: Vec<_> = keys.iter().map(|key| format!("'{key}'")).collect();
-                format!("has no {}", keys.join(", "))
-            }
-        };
-        let cause = Cause {
-            reason: Reason::ConfigMissing,
-            message,
-        };
-        let secret = ObjectName::new(Kind::Secret, secret_name);
-        RootCause {
-            fix: "create what is missing, or correct `external.secretName`".to_owned(),
-            ..cause.at(&self.database.tier.component, &secret)
-        }
+    fn states(&self) -> impl Iterator<Item = &NodeState> {
+        self.reading.iter().flat_map(|it| it.nodes.values())
     }
 
     /// Whether the pod with the present template is ready.
-    fn is_running(&self) -> bool {
-        let name = &self.database.tier.name;
-        let Some(Object::StatefulSet(set)) = self.observed.get(Kind::StatefulSet, name) else {
-            return false;
+    fn is_running(&self, node: u8) -> bool {
+        let set = self.pass.stateful_set(node);
+        set.is_some_and(|set| !restarts::is_replacing(set))
+    }
+
+    fn at_node(&self, node: u8, cause: Cause) -> RootCause {
+        let set = ObjectName::new(Kind::StatefulSet, &self.pass.names().node(node));
+        cause.at(&self.pass.tier.component, &set)
+    }
+
+    fn full_volume(&self) -> Option<RootCause> {
+        let mut nodes = self.reading?.nodes.iter();
+        let (node, state) = nodes.find(|(_, state)| state.space == Space::Full)?;
+        let message = if state.is_archive_late {
+            "its volume is full, with log that does not reach the store of the backups"
+        } else {
+            "its volume is full"
         };
-        let StatefulSet {
-            metadata, status, ..
-        } = set.as_ref();
-        status.as_ref().is_some_and(|status| {
-            status.observed_generation >= metadata.generation
-                && status.ready_replicas >= Some(1)
-                && status.current_revision == status.update_revision
+        let (reason, message) = (Reason::DiskFull, message.to_owned());
+        Some(RootCause {
+            fix: "raise `postgres.storage`".to_owned(),
+            ..self.at_node(*node, Cause { reason, message })
         })
+    }
+
+    /// Why a node does not run, unless it is only starting.
+    fn failure(&self, node: u8) -> Option<RootCause> {
+        let set = ObjectName::new(Kind::StatefulSet, &self.pass.names().node(node));
+        let pods: Vec<_> = self.pass.pod(node).into_iter().collect();
+        let events = self.pass.observed.events_of(&set);
+        let cause = diagnosis::diagnose(None, &pods, &events, self.now)?;
+        (!is_recovering(&cause)).then(|| self.at_node(node, cause))
+    }
+
+    fn missing_node(&self) -> Option<RootCause> {
+        let primary = self.layout.primary.filter(|node| self.is_running(*node));
+        let mut missing = (0..=self.pass.postgres.standbys).filter(|it| !self.is_running(*it));
+        let node = primary.map_or(Some(self.last_primary()), |_| missing.next())?;
+        let failures = [node].into_iter().chain(missing);
+        let failure = failures.filter_map(|node| self.failure(node));
+        if let Some(failure) = failure.min_by_key(|it| it.reason)
+            && failure.reason != Reason::Starting
+        {
+            return Some(failure);
+        }
+        let (reason, message) = match primary {
+            Some(_) => (
+                Reason::Degraded,
+                "a standby is starting, or copies the data",
+            ),
+            None if self.state.writer.is_some() && self.layout.primary.is_none() => (
+                Reason::Starting,
+                "no node is the primary; one that has all confirmed writes must start",
+            ),
+            None => (Reason::Starting, "the primary is starting"),
+        };
+        let message = message.to_owned();
+        Some(self.at_node(node, Cause { reason, message }))
+    }
+
+    fn change(&self, turn: Option<Turn>, is_changing: bool) -> Option<RootCause> {
+        let standbys = self.pass.postgres.standbys;
+        let has_more = self.pass.existing().any(|node| node > standbys);
+        let detail = match turn {
+            Some(Turn::Switchover) => "the primary hands over to a standby",
+            _ if is_changing => "the nodes restart, one at a time",
+            _ if has_more || (standbys == 0 && self.layout.has_patroni) => "standbys are removed",
+            _ => return None,
+        };
+        Some(self.pass.tier.cause(Reason::Progressing, detail))
+    }
+
+    fn held(&self, restore: &Restore) -> RootCause {
+        let name = restore.metadata.name.as_deref().unwrap_or_default();
+        let (tier, detail) = (self.pass.tier, "the new database waits for this Restore");
+        let reason = match restoring::phase(restore) {
+            Some(RestorePhase::Refused) => Reason::RestoreRefused,
+            Some(RestorePhase::Failed) => Reason::RestoreFailed,
+            _ => Reason::Restoring,
+        };
+        let mut cause = tier.cause(reason, detail);
+        cause.object = ObjectName::new(Kind::Restore, name).to_string();
+        if reason != Reason::Restoring {
+            cause.fix = "read its status, and replace it by a Restore that works".to_owned();
+        }
+        cause
+    }
+
+    fn restoring(&self, record: &RestoreRecord) -> RootCause {
+        let (pass, observed) = (self.pass, self.pass.observed);
+        let (step, failure) = match record.step {
+            RestoreStep::Stopping => ("the standbys stop", None),
+            RestoreStep::Replacing => {
+                let job = observed.job(&pass.names().restore(&record.uid));
+                let failure = job.and_then(|job| {
+                    let cause = job::blocking_cause(job, observed, self.now)?;
+                    Some(cause.at(&pass.tier.component, &job::name(job)))
+                });
+                ("the data is replaced", failure)
+            }
+            RestoreStep::Starting | RestoreStep::Ended => {
+                ("the primary starts", self.failure(record.node))
+            }
+        };
+        let failure = failure.filter(|cause| !cause.reason.is_transient());
+        let detail = format!("the Restore '{}' runs: {step}", record.name);
+        failure.unwrap_or_else(|| pass.tier.cause(Reason::Restoring, detail))
     }
 }
 
-/// Whether the server answers but rejects connections (`pg_isready` ends with 1). It is starting,
-/// or replays its log after a crash.
+/// Whether the probe gets an answer that says "not yet": `pg_isready` ends with 1, or the agent
+/// answers 503. The server is starting, replays its log after a crash, or copies the primary.
 fn is_recovering(cause: &Cause) -> bool {
-    cause.reason == Reason::ProbeFailing && cause.message.contains("rejecting connections")
+    let mut answers = ["rejecting connections", "503"].iter();
+    cause.reason == Reason::ProbeFailing && answers.any(|it| cause.message.contains(it))
 }

@@ -1,30 +1,65 @@
 //! Validation of a DatabaseTier.
 
+use std::collections::BTreeMap;
+
+use orlop_contract::postgres::Schedule;
 use orlop_crds::{
-    DatabaseTier, Quantity,
-    database_tier::{EffectiveDatabase, Postgres, PostgresVersion},
+    DatabaseTier, DatabaseTierStatus, Quantity,
+    database_tier::{
+        Backups, ParameterValue, Pooler, Postgres, PostgresVersion, Primary, RestoreDrill, Store,
+    },
     pod::{PodOptions, Resources},
 };
 
+use super::{Names, pass::Pass};
 use crate::{
-    Invalid, Settings,
+    Invalid, Observed, Settings,
     engine::validation,
     kinds::tier::{Storage, Tier, Volumes},
 };
+
+const DAY_MILLIS: u64 = 24 * 3600 * 1000;
+/// Parameters with which the agent, Patroni and pgBackRest find and control PostgreSQL. A `*` stands
+/// for any end.
+const OWN_PARAMETERS: [&str; 20] = [
+    "archive_*",
+    "cluster_name",
+    "config_file",
+    "data_directory",
+    "external_pid_file",
+    "hba_file",
+    "hot_standby",
+    "ident_file",
+    "include*",
+    "listen_addresses",
+    "port",
+    "primary_*",
+    "recovery_end_command",
+    "recovery_target*",
+    "restore_command",
+    "ssl",
+    "ssl_cert_file",
+    "ssl_key_file",
+    "synchronous_standby_names",
+    "unix_socket_*",
+];
 
 /// A validated DatabaseTier.
 #[derive(Clone, Debug)]
 pub struct ValidatedDatabase {
     pub(super) tier: Tier,
     pub(super) engine: Engine,
-    pub(super) cluster_domain: String,
 }
 
 impl ValidatedDatabase {
     /// `None` for an external database.
-    pub(super) fn volumes(&self) -> Option<&Volumes> {
+    pub(super) fn pass<'a>(&'a self, observed: &'a Observed) -> Option<Pass<'a>> {
         match &self.engine {
-            Engine::Postgres(postgres) => Some(&postgres.volumes),
+            Engine::Postgres(postgres) => Some(Pass {
+                tier: &self.tier,
+                postgres,
+                observed,
+            }),
             Engine::External { .. } => None,
         }
     }
@@ -40,14 +75,54 @@ pub(super) enum Engine {
     },
 }
 
-/// A PostgreSQL server that Orlop runs.
+/// PostgreSQL that Orlop runs.
 #[derive(Clone, Debug)]
 pub(super) struct ValidatedPostgres {
-    pub(super) image: String,
+    pub(super) images: Images,
     pub(super) version: PostgresVersion,
+    pub(super) standbys: u8,
     pub(super) volumes: Volumes,
     pub(super) resources: Option<Resources>,
     pub(super) pods: PodOptions,
+    /// With names in lowercase.
+    pub(super) parameters: BTreeMap<String, String>,
+    pub(super) extensions: Vec<String>,
+    pub(super) pool_size: Option<u16>,
+    pub(super) backup: Option<ValidatedBackups>,
+    /// Value of the annotation that asks for a switchover.
+    pub(super) switchover: Option<String>,
+    pub(super) cluster_domain: String,
+    pub(super) generation: Option<i64>,
+    pub(super) recorded: DatabaseTierStatus,
+}
+
+impl ValidatedPostgres {
+    /// Whether the spec asks for more than the official image can do.
+    pub(super) fn needs_agent(&self) -> bool {
+        self.standbys > 0
+            || !self.parameters.is_empty()
+            || !self.extensions.is_empty()
+            || self.pool_size.is_some()
+            || self.backup.is_some()
+    }
+}
+
+/// The images between which the [`Runner`](super::runner::Runner) chooses.
+#[derive(Clone, Debug)]
+pub(super) struct Images {
+    pub(super) declared: Option<String>,
+    /// The image of the last pass.
+    pub(super) recorded: Option<String>,
+    pub(super) default: String,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct ValidatedBackups {
+    pub(super) schedule: String,
+    pub(super) keep_days: u32,
+    pub(super) store: Store,
+    pub(super) drill: Option<RestoreDrill>,
+    pub(super) resources: Option<Resources>,
 }
 
 /// Repeats the checks of the schema whose violation would do harm. An object may have been stored
@@ -59,12 +134,10 @@ pub(super) fn validate(
     let spec = &object.spec;
     let tier = Tier::new("DatabaseTier", &object.metadata, spec.deletion())?;
     let status = object.status.as_ref();
-    let fixed = status.and_then(|status| status.effective.as_ref());
+    let has_data = status.is_some_and(|status| status.effective.is_some());
     let engine = match (&spec.postgres, &spec.external) {
-        (Some(declared), None) => {
-            Engine::Postgres(Box::new(postgres(declared, &spec.pods, fixed, settings)?))
-        }
-        (None, Some(external)) if fixed.is_none() => Engine::External {
+        (Some(declared), None) => Engine::Postgres(Box::new(postgres(object, declared, settings)?)),
+        (None, Some(external)) if !has_data => Engine::External {
             secret_name: external.secret_name.clone(),
         },
         (None, Some(_)) => {
@@ -76,28 +149,28 @@ pub(super) fn validate(
             return Err(Invalid::new("spec", message));
         }
     };
-    Ok(ValidatedDatabase {
-        tier,
-        engine,
-        cluster_domain: settings.cluster_domain.clone(),
-    })
+    Ok(ValidatedDatabase { tier, engine })
 }
 
-/// `fixed`: values of the existing database. They stay when the defaults change.
 fn postgres(
+    object: &DatabaseTier,
     declared: &Postgres,
-    pods: &PodOptions,
-    fixed: Option<&EffectiveDatabase>,
     settings: &Settings,
 ) -> Result<ValidatedPostgres, Invalid> {
     let Postgres {
         image,
         version,
+        standbys,
         storage,
         storage_class_name,
         resources,
+        parameters: declared_parameters,
+        extensions,
+        pooler,
     } = declared;
-    let default_image = fixed.map_or(&settings.images.postgres, |fixed| &fixed.image);
+    let recorded = object.status.clone().unwrap_or_default();
+    // Values of the existing database. They stay when the defaults change.
+    let fixed = recorded.effective.as_ref();
     let version = match (version, fixed) {
         (Some(version), Some(fixed)) if *version != fixed.version => {
             let fixed = fixed.version.as_str();
@@ -114,11 +187,99 @@ fn postgres(
         storage_class_name.as_ref(),
         fixed.map(|it| Storage::new(&it.storage, it.storage_class_name.as_ref())),
     );
+    let standbys = standbys.unwrap_or(Postgres::DEFAULT_STANDBYS);
+    let standbys_max = Names::indices().last().unwrap_or_default();
+    let pool_size = pooler.as_ref().map(|pooler| {
+        let size = pooler.connections.unwrap_or(Pooler::DEFAULT_CONNECTIONS);
+        validation::bounded("spec.postgres.pooler.connections", size, 1..=1000)
+    });
+    let annotations = object.metadata.annotations.as_ref();
+    let switchover = annotations.and_then(|it| it.get(Primary::SWITCHOVER_ANNOTATION));
     Ok(ValidatedPostgres {
-        image: validation::image("spec.postgres.image", image.as_ref(), default_image)?,
+        images: images(image.as_ref(), fixed.map(|it| &it.image), settings)?,
         version,
+        standbys: validation::bounded("spec.postgres.standbys", standbys, 0..=standbys_max)?,
         volumes,
         resources: resources.clone(),
-        pods: pods.clone(),
+        pods: object.spec.pods.clone(),
+        parameters: declared_parameters
+            .iter()
+            .map(parameter)
+            .collect::<Result<_, _>>()?,
+        extensions: extensions.clone(),
+        pool_size: pool_size.transpose()?,
+        backup: object.spec.backup.as_ref().map(backups).transpose()?,
+        switchover: switchover.cloned(),
+        cluster_domain: settings.cluster_domain.clone(),
+        generation: object.metadata.generation,
+        recorded,
+    })
+}
+
+fn images(
+    declared: Option<&String>,
+    recorded: Option<&String>,
+    settings: &Settings,
+) -> Result<Images, Invalid> {
+    let default = &settings.images.postgres;
+    let default = recorded.filter(|_| default.is_empty()).unwrap_or(default);
+    validation::image("spec.postgres.image", declared, default)?;
+    Ok(Images {
+        declared: declared.cloned(),
+        recorded: recorded.cloned(),
+        default: default.clone(),
+    })
+}
+
+/// The agent quotes the value, and asks PostgreSQL whether it is valid.
+fn parameter((name, value): (&String, &ParameterValue)) -> Result<(String, String), Invalid> {
+    let refused = |message| {
+        Err(Invalid::new(
+            format!("spec.postgres.parameters.{name}"),
+            message,
+        ))
+    };
+    let name = name.to_ascii_lowercase();
+    let is_word = |word: &str| {
+        word.starts_with(|c: char| c.is_ascii_lowercase() || c == '_')
+            && word.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
+    };
+    let is_own = |own: &&str| {
+        own.strip_suffix('*')
+            .map_or(name == *own, |it| name.starts_with(it))
+    };
+    if !name.split('.').all(is_word) {
+        refused("must be the name of a parameter, such as `work_mem` or `auto_explain.log_analyze`")
+    } else if OWN_PARAMETERS.iter().any(is_own) {
+        refused("must not be set, because Orlop needs its own value")
+    } else if name == "wal_level" && value.0.eq_ignore_ascii_case("minimal") {
+        refused("must be `replica` or `logical`, because standbys and backups need the whole log")
+    } else {
+        Ok((name, value.0.clone()))
+    }
+}
+
+fn backups(declared: &Backups) -> Result<ValidatedBackups, Invalid> {
+    let drill = declared.restore_drill.as_ref();
+    let schedules = [
+        ("spec.backup.schedule", Some(declared.schedule())),
+        (
+            "spec.backup.restoreDrill.schedule",
+            drill.map(|it| &*it.schedule),
+        ),
+    ];
+    for (field, schedule) in schedules {
+        if let Some(Err(error)) = schedule.map(str::parse::<Schedule>) {
+            let message = format!("must be a cron schedule such as `30 3 * * *`: {error}");
+            return Err(Invalid::new(field, message));
+        }
+    }
+    let keep_days = declared.keep().as_millis().div_ceil(DAY_MILLIS).max(1);
+    Ok(ValidatedBackups {
+        schedule: declared.schedule().to_owned(),
+        keep_days: keep_days.try_into().unwrap_or(u32::MAX),
+        store: declared.store.clone().unwrap_or_default(),
+        drill: drill.cloned(),
+        resources: declared.resources.clone(),
     })
 }

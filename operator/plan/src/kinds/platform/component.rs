@@ -36,7 +36,7 @@ pub(super) fn status(
         reason,
         message: if ready {
             let warning = || child.and_then(broker_warning);
-            status.and_then(scaling_problem).or_else(warning)
+            status.and_then(side_problem).or_else(warning)
         } else {
             Some(message)
         },
@@ -76,10 +76,11 @@ fn reported<'a>(
     Ok((status, reason, message))
 }
 
-/// An autoscaler that does not work. The component can be ready nevertheless.
-fn scaling_problem(status: &dyn CommonStatus) -> Option<String> {
-    let scaling = status.condition(ConditionType::ScalingActive)?;
-    (scaling.status == "False").then(|| scaling.message.clone())
+/// An autoscaler or a backup that does not work. The component can be ready nevertheless.
+fn side_problem(status: &dyn CommonStatus) -> Option<String> {
+    let scaling = status.condition(ConditionType::ScalingActive);
+    let condition = scaling.or_else(|| status.condition(ConditionType::DataProtected))?;
+    (condition.status == "False").then(|| condition.message.clone())
 }
 
 /// Messages that no worker takes. The broker is ready nevertheless.

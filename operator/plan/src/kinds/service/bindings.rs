@@ -4,7 +4,8 @@
 //! a pod reads nothing. The kubelet waits for a binding that does not exist yet.
 
 use k8s_openapi::api::core::v1::{
-    EnvVar, EnvVarSource, SecretKeySelector, SecretVolumeSource, Volume, VolumeMount,
+    EnvFromSource, EnvVar, EnvVarSource, SecretEnvSource, SecretKeySelector, SecretVolumeSource,
+    Volume, VolumeMount,
 };
 use orlop_contract::api as contract;
 use orlop_crds::{
@@ -16,7 +17,11 @@ use super::{
     build,
     validate::{ValidatedService, Workload},
 };
-use crate::{Kind, ObjectName, program::Bindings};
+use crate::{
+    Kind, ObjectName,
+    kinds::database::{Names, READ_URL},
+    program::Bindings,
+};
 
 /// Directory with one subdirectory for each binding: `$SERVICE_BINDING_ROOT` of the Service Binding
 /// specification.
@@ -63,9 +68,36 @@ pub(crate) fn of_uses(uses: &[Use], namespace: &str, cluster_domain: &str) -> Bi
     };
     Bindings {
         env: env(uses, namespace, cluster_domain),
+        env_from: single_values(uses),
         volumes: bound(uses).map(volume).collect(),
         mounts: bound(uses).map(mount).collect(),
     }
+}
+
+/// Host, port, user and the other parts of the address of each database, with the prefixes of its URL.
+///
+/// Programs may have these names in an `envFrom` of their own, which comes later and so stays in force.
+fn single_values(uses: &[Use]) -> Vec<EnvFromSource> {
+    let databases = bound(uses).filter(|bound| bound.kind == DataService::Database);
+    let mut prefixes: Vec<_> = databases.map(|it| (prefix(it.name), it.tier)).collect();
+    if let [(only, tier)] = &prefixes[..]
+        && only != "DATABASE"
+    {
+        prefixes.push(("DATABASE".to_owned(), tier));
+    }
+    let source = |(prefix, tier)| EnvFromSource {
+        prefix: Some(format!("{prefix}_")),
+        secret_ref: Some(SecretEnvSource {
+            name: Names(tier).variables(),
+            optional: Some(true),
+        }),
+        config_map_ref: None,
+    };
+    prefixes.into_iter().map(source).collect()
+}
+
+fn prefix(name: &str) -> String {
+    name.to_uppercase().replace('-', "_")
 }
 
 /// Kind and name of a used object.
@@ -92,7 +124,15 @@ fn of_api(api: &Api) -> Vec<EnvVar> {
     for target in targets_of_api(api) {
         match target {
             UseTarget::Service(_) => {}
-            UseTarget::Database(name) => env.push(secret(contract::DATABASE_URL, name, URI)),
+            UseTarget::Database(name) => {
+                env.push(secret(contract::DATABASE_URL, name, URI));
+                let key = SecretKeySelector {
+                    name: Names(name).variables(),
+                    key: READ_URL.to_owned(),
+                    optional: Some(true),
+                };
+                env.push(variable(contract::DATABASE_READ_URL, key));
+            }
             UseTarget::Cache(name) => {
                 env.push(secret(contract::REDIS_URL, name, URI));
                 env.push(secret(contract::REDIS_NODES, name, NODES));
@@ -132,7 +172,7 @@ fn env(uses: &[Use], namespace: &str, cluster_domain: &str) -> Vec<EnvVar> {
 
 /// `host`: DNS name of a service.
 fn named(used: &Use, target: UseTarget<'_>, host: impl Fn(&str) -> String) -> Vec<EnvVar> {
-    let prefix = used.name.to_uppercase().replace('-', "_");
+    let prefix = prefix(&used.name);
     let name = |suffix: &str| format!("{prefix}_{suffix}");
     match target {
         UseTarget::Service(target) => {
@@ -215,14 +255,19 @@ fn value(name: &str, value: String) -> EnvVar {
 
 /// A key of a tier's binding.
 fn secret(name: &str, tier: &str, key: &str) -> EnvVar {
+    let key = SecretKeySelector {
+        name: BindingReference::of(tier).name,
+        key: key.to_owned(),
+        optional: None,
+    };
+    variable(name, key)
+}
+
+fn variable(name: &str, key: SecretKeySelector) -> EnvVar {
     EnvVar {
         name: name.to_owned(),
         value_from: Some(EnvVarSource {
-            secret_key_ref: Some(SecretKeySelector {
-                name: BindingReference::of(tier).name,
-                key: key.to_owned(),
-                optional: None,
-            }),
+            secret_key_ref: Some(key),
             ..EnvVarSource::default()
         }),
         ..EnvVar::default()

@@ -38,7 +38,7 @@ impl Credentials {
         let value = |credential: &Credential| {
             let kept = auth.and_then(|secret| text(secret, credential.key));
             let published = || text(binding?, credential.published?);
-            let generated = || generate(&observed.entropy, tier, credential);
+            let generated = || generate(&observed.entropy, tier, credential.key);
             let value = kept.or_else(published).unwrap_or_else(generated);
             (credential.key, value)
         };
@@ -80,7 +80,7 @@ pub(crate) fn binding(tier: &Tier, entries: BTreeMap<&'static str, String>) -> S
     }
 }
 
-fn bytes(
+pub(crate) fn bytes(
     entries: impl IntoIterator<Item = (&'static str, String)>,
 ) -> BTreeMap<String, ByteString> {
     entries
@@ -97,18 +97,26 @@ fn secret<'a>(name: &str, observed: &'a Observed) -> Option<&'a Secret> {
     }
 }
 
-fn text(secret: &Secret, key: &str) -> Option<String> {
+/// The value of a key, unless it is empty or not text.
+pub(crate) fn text(secret: &Secret, key: &str) -> Option<String> {
     let bytes = secret.data.as_ref()?.get(key)?;
     let text = String::from_utf8(bytes.0.clone()).ok()?;
     (!text.is_empty()).then_some(text)
 }
 
-fn generate(entropy: &Entropy, tier: &Tier, credential: &Credential) -> String {
-    let purpose = format!(
-        "{}/{}/{}/{}",
-        tier.kind, tier.namespace, tier.name, credential.key
-    );
-    entropy.password(&purpose)
+/// What is wrong with a user's Secret that must have these keys, as the end of a sentence about it.
+pub(crate) fn lack(name: &str, keys: &[&str], observed: &Observed) -> Option<String> {
+    let Some(secret) = observed.secret(name) else {
+        return Some("does not exist".to_owned());
+    };
+    let missing = keys.iter().filter(|key| text(secret, key).is_none());
+    let missing: Vec<_> = missing.map(|key| format!("'{key}'")).collect();
+    (!missing.is_empty()).then(|| format!("has no {}", missing.join(", ")))
+}
+
+pub(crate) fn generate(entropy: &Entropy, tier: &Tier, key: &str) -> String {
+    let (kind, namespace, name) = (tier.kind, &tier.namespace, &tier.name);
+    entropy.password(&format!("{kind}/{namespace}/{name}/{key}"))
 }
 
 #[cfg(test)]

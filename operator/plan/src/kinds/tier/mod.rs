@@ -1,6 +1,6 @@
 //! What databases, caches and brokers share: identity, credentials, and pods with volumes.
 
-mod credentials;
+pub(crate) mod credentials;
 mod node;
 mod rendering;
 pub(crate) mod restarts;

@@ -11,9 +11,8 @@ use k8s_openapi::{
         },
         core::v1::{
             Affinity, ConfigMapVolumeSource, Container, ContainerPort, EmptyDirVolumeSource,
-            EnvVar, PersistentVolumeClaim, PersistentVolumeClaimSpec, PodSecurityContext, PodSpec,
-            PodTemplateSpec, Probe, SecretVolumeSource, SecurityContext, TopologySpreadConstraint,
-            Volume, VolumeMount,
+            EnvVar, PodSecurityContext, PodSpec, PodTemplateSpec, Probe, SecretVolumeSource,
+            SecurityContext, TopologySpreadConstraint, Volume, VolumeMount,
         },
     },
     apimachinery::pkg::{
@@ -141,7 +140,7 @@ impl DataNodes<'_> {
                     }),
                 }),
                 persistent_volume_claim_retention_policy: Some(retention(tier.deletion)),
-                volume_claim_templates: Some(vec![self.claim(tier)]),
+                volume_claim_templates: Some(vec![self.storage.claim(tier, TEMPLATE)]),
                 template: self.template(tier),
                 ..StatefulSetSpec::default()
             }),
@@ -149,22 +148,19 @@ impl DataNodes<'_> {
         }
     }
 
-    /// Claim templates are immutable, so they contain neither UIDs nor versions.
-    fn claim(&self, tier: &Tier) -> PersistentVolumeClaim {
-        let mut labels = tier.selector();
-        labels.insert(labels::MANAGED_BY.to_owned(), labels::ORLOP.to_owned());
-        PersistentVolumeClaim {
-            metadata: ObjectMeta {
-                name: Some(TEMPLATE.to_owned()),
-                labels: Some(labels),
-                ..ObjectMeta::default()
-            },
-            spec: Some(PersistentVolumeClaimSpec {
-                access_modes: Some(vec!["ReadWriteOnce".to_owned()]),
-                ..self.storage.spec()
-            }),
-            ..PersistentVolumeClaim::default()
-        }
+    /// The pod for another controller than a StatefulSet. `data` is the source of its volume.
+    pub(crate) fn pod(self, tier: &Tier, data: Volume) -> PodTemplateSpec {
+        let mut template = self.template(tier);
+        let volumes = template
+            .spec
+            .get_or_insert_default()
+            .volumes
+            .get_or_insert_default();
+        volumes.push(Volume {
+            name: TEMPLATE.to_owned(),
+            ..data
+        });
+        template
     }
 
     fn template(self, tier: &Tier) -> PodTemplateSpec {

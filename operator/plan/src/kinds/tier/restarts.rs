@@ -5,10 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use k8s_openapi::api::{
-    apps::v1::StatefulSet,
-    core::v1::{Pod, PodSpec},
-};
+use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::PodSpec};
 
 use crate::{Kind, Object, Observed, Write, Writes, engine::diff, kube::diagnosis};
 
@@ -37,14 +34,9 @@ pub(crate) fn of(writes: &Writes, observed: &Observed) -> Restarts {
 pub(crate) fn delay(writes: &mut Writes, allowed: Option<&str>, observed: &Observed) {
     writes.list.retain(|write| {
         restarted_pod(write, observed).is_none_or(|name| {
-            allowed == Some(&name) || !pod(observed, &name).is_some_and(diagnosis::is_ready)
+            allowed == Some(&name) || !observed.pod(&name).is_some_and(diagnosis::is_ready)
         })
     });
-}
-
-pub(crate) fn pod<'a>(observed: &'a Observed, name: &str) -> Option<&'a Pod> {
-    let mut pods = observed.pods.iter();
-    pods.find(|pod| pod.metadata.name.as_deref() == Some(name))
 }
 
 /// Name of the only pod of a StatefulSet.
@@ -94,7 +86,7 @@ fn options(set: &StatefulSet) -> Option<[usize; 5]> {
 }
 
 /// Whether the pod is not yet the ready pod of the newest template.
-fn is_replacing(set: &StatefulSet) -> bool {
+pub(crate) fn is_replacing(set: &StatefulSet) -> bool {
     set.status.as_ref().is_none_or(|status| {
         status.observed_generation < set.metadata.generation
             || status.current_revision != status.update_revision

@@ -11,7 +11,10 @@ use k8s_openapi::{
 use orlop_crds::{Quantity, Reason, RootCause};
 
 use super::Tier;
-use crate::{Kind, Object, ObjectName, Observed, Write};
+use crate::{
+    Kind, Object, ObjectName, Observed, Write,
+    kube::{labels, metadata},
+};
 
 /// Name of the claim template. The claim of the pod `db-0` is `data-db-0`.
 pub(super) const TEMPLATE: &str = "data";
@@ -42,8 +45,38 @@ impl Storage {
         })
     }
 
+    /// A claim or a claim template. Templates are immutable, so it has neither UIDs nor versions.
+    pub(crate) fn claim(&self, tier: &Tier, name: &str) -> PersistentVolumeClaim {
+        let mut labels = tier.selector();
+        labels.insert(labels::MANAGED_BY.to_owned(), labels::ORLOP.to_owned());
+        PersistentVolumeClaim {
+            metadata: ObjectMeta {
+                name: Some(name.to_owned()),
+                labels: Some(labels),
+                ..ObjectMeta::default()
+            },
+            spec: Some(PersistentVolumeClaimSpec {
+                access_modes: Some(vec!["ReadWriteOnce".to_owned()]),
+                ..self.spec()
+            }),
+            ..PersistentVolumeClaim::default()
+        }
+    }
+
+    /// What an existing claim can be changed to: a larger size once it is bound, and before that a
+    /// class if it has none.
+    pub(crate) fn possible_for(&self, claim: &PersistentVolumeClaim) -> Option<Self> {
+        let mut changed = Self::of(claim)?;
+        if is_waiting(claim) {
+            changed.class = changed.class.or_else(|| self.class.clone());
+        } else if changed.size.units() < self.size.units() {
+            changed.size = self.size.clone();
+        }
+        Some(changed)
+    }
+
     /// The fields of a claim's spec that have these values.
-    pub(super) fn spec(&self) -> PersistentVolumeClaimSpec {
+    fn spec(&self) -> PersistentVolumeClaimSpec {
         let size = resource::Quantity(self.size.to_string());
         PersistentVolumeClaimSpec {
             storage_class_name: self.class.clone(),
@@ -95,9 +128,14 @@ impl Volumes {
         &self.wanted.size
     }
 
+    /// The declared storage class.
+    pub(crate) fn class(&self) -> Option<&String> {
+        self.wanted.class.as_ref()
+    }
+
     /// Values for the claim template of the StatefulSet `name`.
     pub(crate) fn template(&self, name: &str, observed: &Observed) -> Storage {
-        let Some(Object::StatefulSet(set)) = observed.get(Kind::StatefulSet, name) else {
+        let Some(set) = observed.stateful_set(name) else {
             return self.wanted.clone();
         };
         let templates = set.spec.iter().flat_map(|it| &it.volume_claim_templates);
@@ -120,24 +158,20 @@ impl Volumes {
         if is_reached && templates(observed).all(|template| self.is_wanted(&template)) {
             return Vec::new();
         }
-        let claim =
-            |pod| ObjectName::new(Kind::PersistentVolumeClaim, &format!("{TEMPLATE}-{pod}"));
-        pods.into_iter().map(claim).collect()
+        pods.into_iter().map(|pod| Self::claim_of(&pod)).collect()
+    }
+
+    pub(crate) fn claim_of(pod: &str) -> ObjectName {
+        ObjectName::new(Kind::PersistentVolumeClaim, &format!("{TEMPLATE}-{pod}"))
     }
 
     /// Writes that change claims. They must be the last ones of a pass, because the API server may
     /// refuse them for ever.
     pub(crate) fn writes(&self, tier: &Tier, observed: &Observed) -> Vec<Write> {
         let write = |claim: &PersistentVolumeClaim| {
-            let present = Storage::of(claim)?;
             // Both values are always written, since an omitted one would be removed.
-            let mut changed = present.clone();
-            if is_waiting(claim) {
-                changed.class = changed.class.or_else(|| self.wanted.class.clone());
-            } else if present.size.units() < self.size().units() {
-                changed.size = self.size().clone();
-            }
-            (changed != present).then(|| Write::Update {
+            let changed = self.wanted.possible_for(claim)?;
+            (changed != Storage::of(claim)?).then(|| Write::Update {
                 resource_version: claim.metadata.resource_version.clone().unwrap_or_default(),
                 object: Object::from(PersistentVolumeClaim {
                     metadata: ObjectMeta {
@@ -151,15 +185,15 @@ impl Volumes {
                 }),
             })
         };
-        observed.claims.iter().filter_map(write).collect()
+        of_nodes(observed).filter_map(write).collect()
     }
 
     /// The values for the status: the wanted ones, unless a volume is smaller or has another class.
     /// So a size that the storage class refuses can be taken back.
     pub(crate) fn reached(&self, observed: &Observed) -> Storage {
-        let sizes = observed.claims.iter().filter_map(capacity);
+        let sizes = of_nodes(observed).filter_map(capacity);
         let smaller = sizes.filter(|size| size.units() < self.size().units());
-        let claims = observed.claims.iter().filter_map(Storage::of);
+        let claims = of_nodes(observed).filter_map(Storage::of);
         let mut classes = claims.map(|claim| claim.class);
         let wanted = self.wanted.clone();
         let other = classes.find(|class| wanted.class.is_some() && *class != wanted.class);
@@ -211,7 +245,7 @@ impl Volumes {
 
     /// Names of a StatefulSet and of its claim, which waits with a class that is no longer declared.
     fn with_old_class<'a>(&self, observed: &'a Observed) -> Option<(&'a str, &'a str)> {
-        let mut waiting = observed.claims.iter().filter(|claim| is_waiting(claim));
+        let mut waiting = of_nodes(observed).filter(|claim| is_waiting(claim));
         waiting.find_map(|claim| {
             let name = claim.metadata.name.as_deref()?;
             let (set, _ordinal) = name.split_once('-')?.1.rsplit_once('-')?;
@@ -226,6 +260,12 @@ impl Volumes {
     fn is_wanted(&self, storage: &Storage) -> bool {
         storage.size.units() == self.size().units() && storage.class == self.wanted.class
     }
+}
+
+/// The claim of a backup server has a role, and another size.
+fn of_nodes(observed: &Observed) -> impl Iterator<Item = &PersistentVolumeClaim> {
+    let claims = observed.claims.iter();
+    claims.filter(|claim| metadata::label(&claim.metadata, labels::ROLE).is_none())
 }
 
 fn templates(observed: &Observed) -> impl Iterator<Item = Storage> {

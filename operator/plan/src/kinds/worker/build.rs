@@ -136,7 +136,7 @@ pub(super) fn pod_template(
                 labels::WORKER_CONFIG,
                 file,
             )],
-            mounts: Vec::new(),
+            ..Bindings::default()
         },
     };
     let mut template = PodTemplateSpec {

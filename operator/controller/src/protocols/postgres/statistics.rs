@@ -48,7 +48,7 @@ const METRICS: [Metric; 10] = [
 const OPTIONS: &str = "-c search_path=pg_catalog -c statement_timeout=3s";
 
 #[derive(Debug, Default)]
-pub(super) struct Databases {
+pub(in crate::protocols) struct Databases {
     /// Passwords that have worked, so that their Secrets are not read again.
     passwords: Mutex<HashMap<ObjectKey, Vec<u8>>>,
 }

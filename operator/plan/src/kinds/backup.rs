@@ -1,0 +1,167 @@
+//! Backup: asks the backup server of a database for one backup, and records where it is.
+//!
+//! The request has the UID of the object, and the backup keeps it in the store. So a repeated
+//! request makes no second backup.
+
+use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use orlop_contract::postgres::{BACKUP_PATH, StoreStatus};
+use orlop_crds::{
+    Backup, BackupStatus, CommonStatus as _, ConditionType, DatabaseTier, DeletionPolicy, Reason,
+    RootCause, database_tier::Store,
+};
+
+use super::{
+    database::{Names, keys::Keys, server::is_same_store},
+    tier::Tier,
+};
+use crate::{
+    Action, Invalid, Kind, ObjectName, Observed, PostgresSource, PostgresTask, Readiness,
+    Reconcile, Report, Settings, Sources, Writes, engine::soon, kube::diagnosis,
+};
+
+/// A validated Backup.
+#[derive(Clone, Debug)]
+pub struct ValidatedBackup {
+    identity: Tier,
+    database: String,
+    /// Host of the database's backup server.
+    host: String,
+    is_complete: bool,
+}
+
+impl Reconcile for Backup {
+    type Valid = ValidatedBackup;
+
+    const FIELD_MANAGER: &'static str = "orlop-backup";
+    const CHILDREN: &'static [Kind] = &[];
+
+    fn validate(&self, settings: &Settings) -> Result<ValidatedBackup, Invalid> {
+        let identity = Tier::new("Backup", &self.metadata, DeletionPolicy::Delete)?;
+        let server = Names(&self.spec.database).backup();
+        Ok(ValidatedBackup {
+            host: identity.host(&server, &settings.cluster_domain),
+            identity,
+            database: self.spec.database.clone(),
+            is_complete: self.status.as_ref().is_some_and(|it| it.label.is_some()),
+        })
+    }
+
+    fn references(backup: &ValidatedBackup) -> Vec<ObjectName> {
+        vec![ObjectName::new(Kind::DatabaseTier, &backup.database)]
+    }
+
+    fn secrets(backup: &ValidatedBackup) -> Vec<String> {
+        let keys = Names(&backup.database).keys();
+        (!backup.is_complete).then_some(keys).into_iter().collect()
+    }
+
+    fn sources(backup: &ValidatedBackup, observed: &Observed) -> Sources {
+        let is_due = !backup.is_complete && backup.database(observed).is_ok();
+        Sources {
+            postgres: is_due.then(|| PostgresSource {
+                store: Some(backup.host.clone()),
+                ..PostgresSource::default()
+            }),
+            ..Sources::default()
+        }
+    }
+
+    fn plan(
+        backup: &ValidatedBackup,
+        recorded: Option<&BackupStatus>,
+        observed: &Observed,
+        now: Timestamp,
+    ) -> Report<BackupStatus> {
+        let snapshot = observed.snapshots.postgres.as_ref();
+        let store = snapshot.and_then(|it| it.recent(now)?.store.as_ref());
+        let status = recorded.filter(|_| backup.is_complete).cloned();
+        if let Some(status) = status.or_else(|| backup.made(store?, observed)) {
+            let readiness = backup.of_complete(&status, observed);
+            return Report::new(status, readiness, Writes::default());
+        }
+        let cause = match backup.database(observed) {
+            Ok((database, _)) => backup.waiting(database, store),
+            Err(cause) => cause,
+        };
+        let keys = Names(&backup.database).keys();
+        let is_due = store.is_some_and(|it| !it.requested.contains(&backup.identity.uid));
+        let password = Keys::agent_password(&keys, observed).filter(|_| is_due);
+        let request = password.map(|password| PostgresTask {
+            host: backup.host.clone(),
+            password,
+            path: BACKUP_PATH,
+            argument: backup.identity.uid.clone(),
+        });
+        Report {
+            actions: Vec::from_iter(request.map(|task| Action::Postgres(Box::new(task)))),
+            wake_at: Some(soon(now)),
+            ..Report::new(
+                BackupStatus::default(),
+                Readiness::from(cause),
+                Writes::default(),
+            )
+        }
+    }
+}
+
+impl ValidatedBackup {
+    /// The database and its store.
+    fn database<'a>(&self, observed: &'a Observed) -> Result<(&'a DatabaseTier, Store), RootCause> {
+        let name = &self.database;
+        let missing = |detail: String| self.identity.cause(Reason::DependencyMissing, detail);
+        let database = observed.database(name);
+        let database =
+            database.ok_or_else(|| missing(format!("the database '{name}' does not exist")))?;
+        let backup = database.spec.backup.as_ref().ok_or_else(|| RootCause {
+            fix: "add `backup: {}` to the database".to_owned(),
+            ..missing(format!("the database '{name}' has no store for backups"))
+        })?;
+        Ok((database, backup.store.clone().unwrap_or_default()))
+    }
+
+    /// The status, once the store has the backup.
+    fn made(&self, store: &StoreStatus, observed: &Observed) -> Option<BackupStatus> {
+        let mut backups = store.backups.iter();
+        let made = backups.find(|it| it.request.as_ref() == Some(&self.identity.uid))?;
+        Some(BackupStatus {
+            label: Some(made.label.clone()),
+            ended_at: Some(Time(made.ended_at)),
+            bytes: made.bytes.try_into().ok(),
+            store: Some(self.database(observed).ok()?.1),
+            ..BackupStatus::default()
+        })
+    }
+
+    fn of_complete(&self, status: &BackupStatus, observed: &Observed) -> Readiness {
+        let oldest = || {
+            let (database, store) = self.database(observed).ok()?;
+            let present = database.status.as_ref()?.backup.as_ref()?;
+            is_same_store(&store, status.store.as_ref()?).then_some(&present.reachable_from)
+        };
+        if oldest() > status.ended_at.as_ref() {
+            let detail = "the backup is older than `backup.keep`, and was removed from its store";
+            return self.identity.cause(Reason::BackupExpired, detail).into();
+        }
+        Readiness::available("the backup is complete")
+    }
+
+    fn waiting(&self, database: &DatabaseTier, store: Option<&StoreStatus>) -> RootCause {
+        let mut failed = store.iter().flat_map(|store| &store.failed);
+        if let Some((_, cause)) = failed.rfind(|(id, _)| *id == self.identity.uid) {
+            let detail = format!("an attempt has failed: {}", diagnosis::quoted(cause));
+            return self.identity.cause(Reason::BackupFailed, detail);
+        }
+        let status = database.status.as_ref();
+        let protected = status.and_then(|it| it.condition(ConditionType::DataProtected));
+        let is_usable = store.is_some_and(|store| store.problem.is_none());
+        match protected.filter(|it| it.status == "False" && !is_usable) {
+            Some(it) => self
+                .identity
+                .cause(Reason::DependencyNotReady, it.message.clone()),
+            None => self
+                .identity
+                .cause(Reason::Progressing, "the backup is not complete yet"),
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! The Secret with which the pods of a database recognise each other: a certificate with its own
+//! authority, and the passwords of the standbys and of the agents.
+//!
+//! Its entries are generated once. If it is deleted, the pods restart with new ones.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::core::v1::Secret;
+use orlop_contract::postgres::{
+    AGENT_PASSWORD, AUTHORITY, CERTIFICATE, PRIVATE_KEY, REPLICATION_PASSWORD,
+};
+use serde_json::{Value, json};
+
+use crate::{
+    Observed, Password,
+    engine::diff::fingerprint,
+    kinds::tier::{Tier, credentials},
+};
+
+const OF_CERTIFICATE: [&str; 3] = [AUTHORITY, CERTIFICATE, PRIVATE_KEY];
+
+#[derive(Clone)]
+pub(crate) struct Keys {
+    /// Name of the Secret.
+    pub(crate) name: String,
+    entries: BTreeMap<&'static str, String>,
+}
+
+impl Keys {
+    /// Reads the Secret `name`, and generates what is missing.
+    pub(crate) fn of(owner: &Tier, name: String, observed: &Observed) -> Self {
+        let passwords = [AGENT_PASSWORD, REPLICATION_PASSWORD].map(|key| {
+            let generated = || credentials::generate(&observed.entropy, owner, key);
+            (key, stored(&name, key, observed).unwrap_or_else(generated))
+        });
+        let certificate = match &observed.certificate {
+            Some(new) => [&new.authority, &new.certificate, new.key.reveal()]
+                .map(|text| Some(text.to_owned())),
+            None => OF_CERTIFICATE.map(|key| stored(&name, key, observed)),
+        };
+        let certificate = OF_CERTIFICATE.into_iter().zip(certificate);
+        let certificate = certificate.filter_map(|(key, text)| Some((key, text?)));
+        Self {
+            entries: certificate.chain(passwords).collect(),
+            name,
+        }
+    }
+
+    /// Host names for a new certificate of these Services, unless the Secret `name` has one.
+    pub(crate) fn missing_certificate(
+        owner: &Tier,
+        name: &str,
+        services: &[String],
+        cluster_domain: &str,
+        observed: &Observed,
+    ) -> Option<Vec<String>> {
+        let is_missing = |key: &&str| stored(name, key, observed).is_none();
+        let namespace = &owner.namespace;
+        let hosts = services.iter().flat_map(|service| {
+            [
+                owner.host(service, cluster_domain),
+                format!("{service}.{namespace}.svc"),
+                format!("{service}.{namespace}"),
+                service.clone(),
+            ]
+        });
+        // For a port that `kubectl port-forward` has opened.
+        let hosts = hosts.chain(["localhost".to_owned()]);
+        OF_CERTIFICATE
+            .iter()
+            .any(is_missing)
+            .then(|| hosts.collect())
+    }
+
+    /// `None` until the Secret `name` is stored.
+    pub(crate) fn agent_password(name: &str, observed: &Observed) -> Option<Password> {
+        stored(name, AGENT_PASSWORD, observed).map(Password::new)
+    }
+
+    pub(crate) fn authority(&self) -> Option<&String> {
+        self.entries.get(AUTHORITY)
+    }
+
+    /// Changes with the keys and with `other`. The keys are long and random, so the result does not
+    /// help to guess a short passphrase in `other`.
+    pub(crate) fn fingerprint(&self, other: &Value) -> String {
+        fingerprint(&json!([self.entries, other]))
+    }
+
+    pub(crate) fn secret(&self, owner: &Tier) -> Secret {
+        Secret {
+            metadata: owner.metadata_beside_data(self.name.clone()),
+            type_: Some("Opaque".to_owned()),
+            data: Some(credentials::bytes(self.entries.clone())),
+            ..Secret::default()
+        }
+    }
+}
+
+fn stored(name: &str, key: &str, observed: &Observed) -> Option<String> {
+    credentials::text(observed.secret(name)?, key)
+}

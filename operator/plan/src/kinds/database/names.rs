@@ -1,0 +1,109 @@
+//! Names of the objects of a database. Other kinds compute them from the name of the DatabaseTier.
+
+use orlop_crds::database_tier::Postgres;
+use serde_json::json;
+
+use crate::engine::{diff::fingerprint, validation::NAME_CHARS_MAX};
+
+/// Longest name of a Job, which is also the value of a label.
+const JOB_CHARS_MAX: usize = 63;
+const HASH_CHARS: usize = 8;
+
+/// The names that follow from that of a DatabaseTier.
+#[derive(Clone, Copy, Debug)]
+pub struct Names<'a>(pub &'a str);
+
+impl Names<'_> {
+    /// StatefulSet of a node. That of node 0 has the name of the database, as without standbys.
+    #[must_use]
+    pub fn node(self, index: u8) -> String {
+        match index {
+            0 => self.0.to_owned(),
+            _ => self.at_most(NAME_CHARS_MAX, &format!("pg{index}")),
+        }
+    }
+
+    #[must_use]
+    pub fn pod(self, index: u8) -> String {
+        format!("{}-0", self.node(index))
+    }
+
+    /// Numbers of all nodes that a database can have.
+    pub(crate) fn indices() -> impl Iterator<Item = u8> {
+        (0..=Postgres::STANDBYS_MAX).filter_map(|index| index.try_into().ok())
+    }
+
+    pub(crate) fn index_of_pod(self, pod: &str) -> Option<u8> {
+        Self::indices().find(|index| self.pod(*index) == pod)
+    }
+
+    /// Service of the standbys.
+    pub(crate) fn read(self) -> String {
+        format!("{}-pg-read", self.0)
+    }
+
+    /// Deployment, Service and claim of the backup server.
+    pub(crate) fn backup(self) -> String {
+        format!("{}-pg-backup", self.0)
+    }
+
+    /// Secret with the certificate and the passwords that only the pods of the database use.
+    pub(crate) fn keys(self) -> String {
+        format!("{}-pg-keys", self.0)
+    }
+
+    /// Secret with the environment variables of the clients.
+    pub(crate) fn variables(self) -> String {
+        format!("{}-binding-env", self.0)
+    }
+
+    /// Patroni's ServiceAccount, and the start of the names of its ConfigMaps.
+    pub(crate) fn scope(self) -> String {
+        format!("{}-patroni", self.0)
+    }
+
+    /// CronJob of the restore drill.
+    pub(crate) fn drill(self) -> String {
+        self.at_most(NAME_CHARS_MAX, "pg-drill")
+    }
+
+    /// Job of the Restore with this UID.
+    pub(crate) fn restore(self, uid: &str) -> String {
+        self.at_most(JOB_CHARS_MAX, &format!("pg-restore-{}", hash(uid)))
+    }
+
+    /// `<name>-<suffix>`. If that is too long, a hash replaces the end of the name.
+    fn at_most(self, chars: usize, suffix: &str) -> String {
+        let whole = format!("{}-{suffix}", self.0);
+        if whole.len() <= chars {
+            return whole;
+        }
+        let room = chars.saturating_sub(HASH_CHARS + 1 + suffix.len());
+        let start: String = self.0.chars().take(room).collect();
+        format!("{start}{}-{suffix}", hash(self.0))
+    }
+}
+
+fn hash(text: &str) -> String {
+    fingerprint(&json!(text)).chars().take(HASH_CHARS).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_names_fit_and_stay_different() {
+        let (one, other) = (
+            format!("{}a", "x".repeat(51)),
+            format!("{}b", "x".repeat(51)),
+        );
+        let (one, other) = (Names(&one), Names(&other));
+        assert_eq!(one.node(8).len(), NAME_CHARS_MAX);
+        assert_eq!(one.drill().len(), NAME_CHARS_MAX);
+        assert_eq!(one.restore("uid").len(), JOB_CHARS_MAX);
+        assert_ne!(one.node(1), other.node(1));
+        assert_eq!(one.index_of_pod(&one.pod(3)), Some(3));
+        assert_eq!(one.index_of_pod(&other.pod(3)), None);
+    }
+}

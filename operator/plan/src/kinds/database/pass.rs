@@ -1,0 +1,47 @@
+//! What all parts of the plan for a database with nodes read.
+
+use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod};
+
+use super::{Names, validate::ValidatedPostgres};
+use crate::{Observed, kinds::tier::Tier, kube::diagnosis};
+
+#[derive(Clone, Copy)]
+pub(super) struct Pass<'a> {
+    pub(super) tier: &'a Tier,
+    pub(super) postgres: &'a ValidatedPostgres,
+    pub(super) observed: &'a Observed,
+}
+
+impl<'a> Pass<'a> {
+    pub(super) fn names(self) -> Names<'a> {
+        Names(&self.tier.name)
+    }
+
+    pub(super) fn host(self, service: &str) -> String {
+        self.tier.host(service, &self.postgres.cluster_domain)
+    }
+
+    pub(super) fn stateful_set(self, node: u8) -> Option<&'a StatefulSet> {
+        self.observed.stateful_set(&self.names().node(node))
+    }
+
+    pub(super) fn pod(self, node: u8) -> Option<&'a Pod> {
+        self.observed.pod(&self.names().pod(node))
+    }
+
+    /// Whether the node serves clients, and is not about to stop.
+    pub(super) fn is_ready(self, node: u8) -> bool {
+        let pod = self.pod(node);
+        pod.is_some_and(|pod| diagnosis::is_ready(pod) && pod.metadata.deletion_timestamp.is_none())
+    }
+
+    /// The nodes that have a StatefulSet.
+    pub(super) fn existing(self) -> impl Iterator<Item = u8> + use<'a> {
+        Names::indices().filter(move |node| self.stateful_set(*node).is_some())
+    }
+
+    /// The nodes that have a pod.
+    pub(super) fn with_pods(self) -> impl Iterator<Item = u8> + use<'a> {
+        Names::indices().filter(move |node| self.pod(*node).is_some())
+    }
+}

@@ -1,0 +1,133 @@
+//! The condition `DataProtected`, and the range of time that a restore can reach.
+
+use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use orlop_contract::postgres::{NodeState, Role, Space, StoreStatus};
+use orlop_crds::{
+    CommonStatus as _, ConditionType, Reason, RootCause, database_tier::BackupsStatus,
+};
+
+use super::{backups::Backups, protocol::PostgresReading};
+use crate::{
+    ConditionUpdate,
+    engine::condition::whole_second,
+    kube::diagnosis::{self, Cause},
+    program::job,
+};
+
+pub(super) struct Protection<'a> {
+    backups: Backups<'a>,
+    /// `None` if the server has not answered, or has not read its store yet.
+    store: Option<&'a StoreStatus>,
+    primary: Option<&'a NodeState>,
+    /// Whether the last poll is known.
+    is_polled: bool,
+    now: Timestamp,
+}
+
+impl<'a> Protection<'a> {
+    pub(super) fn new(
+        backups: Backups<'a>,
+        reading: Option<&'a PostgresReading>,
+        now: Timestamp,
+    ) -> Self {
+        let mut nodes = reading.into_iter().flat_map(|it| it.nodes.values());
+        let store = reading.and_then(|reading| reading.store.as_ref());
+        Self {
+            backups,
+            store: store.filter(|store| store.is_read),
+            primary: nodes.find(|node| node.role == Role::Primary),
+            is_polled: reading.is_some(),
+            now,
+        }
+    }
+
+    pub(super) fn status(&self) -> Option<BackupsStatus> {
+        let recorded = &self.backups.pass.postgres.recorded.backup;
+        let Some(store) = self.store else {
+            return recorded.clone();
+        };
+        // A store that cannot be read may still have what it had.
+        let Some(last) = store.backups.last() else {
+            return recorded.clone().filter(|_| store.problem.is_some());
+        };
+        let is_archived = |node: &NodeState| node.has_archive && !node.is_archive_late;
+        let follows = store.problem.is_none() && self.primary.is_some_and(is_archived);
+        Some(BackupsStatus {
+            last: last.label.clone(),
+            last_at: Time(last.ended_at),
+            reachable_from: Time(store.from()?),
+            reachable_until: store.until.filter(|_| !follows).map(whole_second).map(Time),
+        })
+    }
+
+    pub(super) fn condition(&self) -> Option<ConditionUpdate> {
+        let kind = ConditionType::DataProtected;
+        let (pass, server) = (self.backups.pass, self.backups.server());
+        let cause = match (server.absence(pass.observed, self.now), self.store) {
+            (Some(cause), _) => Some(cause),
+            (None, Some(store)) => self.cause(store).or_else(|| self.failed_drill()),
+            (None, None) if self.is_polled => {
+                let message = "the backup server has not read the store yet".to_owned();
+                Some(server.cause(Reason::Starting, message))
+            }
+            (None, None) => {
+                let recorded = pass.postgres.recorded.condition(kind)?;
+                return ConditionUpdate::unchanged(recorded, kind);
+            }
+        };
+        let is_nearly_full = self.store.is_some_and(|it| it.space == Space::NearlyFull);
+        let protected = if is_nearly_full {
+            "a restore can reach the present state; the volume of the backups is nearly full, so \
+             raise `backup.store.volume.storage`"
+        } else {
+            "a restore can reach the present state"
+        };
+        Some(ConditionUpdate {
+            kind,
+            status: cause.is_none(),
+            reason: cause.as_ref().map_or(Reason::Available, |it| it.reason),
+            message: cause.map_or_else(|| protected.to_owned(), |it| it.to_string()),
+        })
+    }
+
+    fn cause(&self, store: &StoreStatus) -> Option<RootCause> {
+        let server = self.backups.server();
+        if let Some(problem) = &store.problem {
+            return Some(server.problem(problem));
+        }
+        if store.space == Space::Full {
+            let message = "the volume of the backups is full".to_owned();
+            return Some(RootCause {
+                fix: "raise `backup.store.volume.storage`, or lower `backup.keep`".to_owned(),
+                ..server.cause(Reason::DiskFull, message)
+            });
+        }
+        if self.primary.is_some_and(|node| node.is_archive_late) {
+            let message = "the log of the primary does not reach the store, and fills its volume";
+            return Some(server.cause(Reason::ArchiveFailing, message.to_owned()));
+        }
+        if let Some(failure) = &store.failure {
+            let message = format!("the last backup has failed: {}", diagnosis::quoted(failure));
+            return Some(server.cause(Reason::BackupFailed, message));
+        }
+        let message = "the first backup is not complete yet".to_owned();
+        let is_empty = store.backups.is_empty();
+        is_empty.then(|| server.cause(Reason::Starting, message))
+    }
+
+    /// The failure of the last drill that has ended.
+    fn failed_drill(&self) -> Option<RootCause> {
+        let observed = self.backups.pass.observed;
+        let ended = self.backups.drills().filter(|job| job::is_finished(job));
+        let last = ended.max_by_key(|job| &job.metadata.creation_timestamp)?;
+        let clause = job::result(last, observed)?.err()?;
+        let message = match job::last_message(last, observed) {
+            Some(text) => format!("the drill has failed: {}", diagnosis::quoted(text.trim())),
+            None => format!("the drill {clause}"),
+        };
+        let reason = Reason::RestoreFailed;
+        let component = &self.backups.pass.tier.component;
+        Some(Cause { reason, message }.at(component, &job::name(last)))
+    }
+}

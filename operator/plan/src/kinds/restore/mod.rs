@@ -1,0 +1,220 @@
+//! Restore: checks that a target can be reached, and reports how the database gets there.
+//!
+//! The Restore itself stops nothing. It asks a backup server for the way to its target, and records
+//! the answer. Only then the DatabaseTier sees it as accepted, and executes it.
+
+mod origin;
+mod validate;
+
+use jiff::Timestamp;
+use orlop_contract::postgres::{Answer, Target};
+use orlop_crds::{
+    CommonStatus as _, Reason, Restore, RestoreStatus, RootCause,
+    database_tier::RestoreStep,
+    restore::{RestorePhase, RestoreRoute},
+};
+
+use self::{origin::Origin, validate::ValidatedRestore};
+use super::database::{keys::Keys, server};
+use crate::{
+    Invalid, Kind, Object, ObjectName, Observed, Readiness, Reconcile, Report, Settings, Sources,
+    Writes, engine::soon, kube::diagnosis,
+};
+
+impl Reconcile for Restore {
+    type Valid = ValidatedRestore;
+
+    const FIELD_MANAGER: &'static str = "orlop-restore";
+    const CHILDREN: &'static [Kind] = &[Kind::Deployment, Kind::Secret, Kind::Service];
+
+    fn validate(&self, settings: &Settings) -> Result<ValidatedRestore, Invalid> {
+        validate::validate(self, settings)
+    }
+
+    fn references(restore: &ValidatedRestore) -> Vec<ObjectName> {
+        let databases = [&restore.database]
+            .into_iter()
+            .chain(&restore.from.database);
+        let mut names: Vec<_> = databases
+            .map(|it| ObjectName::new(Kind::DatabaseTier, it))
+            .collect();
+        if let Target::Backup(name) = &restore.target {
+            names.push(ObjectName::new(Kind::Backup, name));
+        }
+        names
+    }
+
+    fn target(&self) -> Option<ObjectName> {
+        Some(ObjectName::new(Kind::DatabaseTier, &self.spec.database))
+    }
+
+    fn secrets(restore: &ValidatedRestore) -> Vec<String> {
+        vec![restore.own_server()]
+    }
+
+    fn configuration(restore: &ValidatedRestore, observed: &Observed) -> Vec<ObjectName> {
+        let origin = searched(restore, observed);
+        let names = origin
+            .iter()
+            .flat_map(|it| server::secrets(&it.store).chain([it.keys()]));
+        names.map(|it| ObjectName::new(Kind::Secret, &it)).collect()
+    }
+
+    fn needs_certificate(restore: &ValidatedRestore, observed: &Observed) -> Option<Vec<String>> {
+        searched(restore, observed).filter(|origin| origin.has_own_server)?;
+        let (name, domain) = (restore.own_server(), &restore.cluster_domain);
+        let services = std::slice::from_ref(&name);
+        Keys::missing_certificate(&restore.identity, &name, services, domain, observed)
+    }
+
+    fn sources(restore: &ValidatedRestore, observed: &Observed) -> Sources {
+        Sources {
+            postgres: searched(restore, observed).and_then(|origin| origin.source(observed)),
+            ..Sources::default()
+        }
+    }
+
+    fn plan(
+        restore: &ValidatedRestore,
+        recorded: Option<&RestoreStatus>,
+        observed: &Observed,
+        now: Timestamp,
+    ) -> Report<RestoreStatus> {
+        let next = match (restore.recorded.phase, &restore.from.old_data) {
+            (None, None) => search(restore, observed, now),
+            (None, Some(name)) => find_old_data(restore, name, observed),
+            (Some(RestorePhase::Accepted), _) => follow(restore, observed),
+            (Some(_), _) => Ok(restore.recorded.clone()),
+        };
+        let (status, readiness) = match next {
+            Ok(status) => (status.clone(), readiness(restore, &status)),
+            Err(cause) => (restore.recorded.clone(), cause.into()),
+        };
+        let origin = searched(restore, observed);
+        let objects = origin.map_or_else(Vec::new, |origin| origin.objects(observed));
+        // The server stays as it is until the Job has ended.
+        let is_open = matches!(status.phase, None | Some(RestorePhase::Accepted));
+        let keep = observed
+            .children
+            .iter()
+            .filter(|_| is_open)
+            .map(Object::name);
+        let writes = Writes::new(objects, keep, recorded, observed);
+        Report {
+            wake_at: is_open.then(|| soon(now)),
+            ..Report::new(status, readiness, writes)
+        }
+    }
+}
+
+/// The store in which the way to the target is still searched.
+fn searched<'a>(restore: &'a ValidatedRestore, observed: &'a Observed) -> Option<Origin<'a>> {
+    let is_searching = restore.recorded.phase.is_none() && restore.from.old_data.is_none();
+    Origin::of(restore, observed).ok().filter(|_| is_searching)
+}
+
+/// The next status, or why the recorded one stays.
+type Next = Result<RestoreStatus, RootCause>;
+
+fn status(phase: RestorePhase, result: Option<String>) -> RestoreStatus {
+    RestoreStatus {
+        phase: Some(phase),
+        result,
+        ..RestoreStatus::default()
+    }
+}
+
+fn search(restore: &ValidatedRestore, observed: &Observed, now: Timestamp) -> Next {
+    let origin = Origin::of(restore, observed)?;
+    let server = origin.server();
+    if let Some(cause) = server
+        .absence(observed, now)
+        .filter(|_| origin.has_own_server)
+    {
+        return Err(cause);
+    }
+    let reading = observed
+        .snapshots
+        .postgres
+        .as_ref()
+        .and_then(|it| it.recent(now));
+    if let Some(problem) = reading.and_then(|it| it.store.as_ref()?.problem.as_ref())
+        && problem.is_unreadable()
+    {
+        return Err(server.problem(problem));
+    }
+    let waiting = |reason, message: &str| Err(server.cause(reason, message.to_owned()));
+    match reading.and_then(|reading| reading.answer.clone()) {
+        None => waiting(
+            Reason::DependencyNotReady,
+            "the backup server does not answer yet",
+        ),
+        Some(Answer::Searching) => {
+            waiting(Reason::Progressing, "the target is searched in the store")
+        }
+        Some(Answer::Failed(cause)) => {
+            let message = format!("the store cannot be read: {}", diagnosis::quoted(&cause));
+            waiting(Reason::BackupFailed, &message)
+        }
+        Some(Answer::Unreachable(cause)) => Ok(status(RestorePhase::Refused, Some(cause))),
+        Some(Answer::HasRun(at)) => {
+            let result = format!("a Restore of this name has run at {at:.0}");
+            Ok(status(RestorePhase::Succeeded, Some(result)))
+        }
+        Some(Answer::Found(recovery)) => Ok(RestoreStatus {
+            route: Some(RestoreRoute {
+                server: server.name,
+                secret_name: origin.keys(),
+                recovery,
+            }),
+            ..status(RestorePhase::Accepted, None)
+        }),
+    }
+}
+
+fn find_old_data(restore: &ValidatedRestore, name: &str, observed: &Observed) -> Next {
+    let database = restore.destination(observed)?.status.as_ref();
+    let mut old_data = database.iter().flat_map(|status| &status.old_data);
+    // The second is what this Restore has replaced, if it has run before.
+    if old_data.any(|data| data.restore == name || data.restore == restore.identity.name) {
+        return Ok(status(RestorePhase::Accepted, None));
+    }
+    let result = format!("the database has no data from before the Restore '{name}'");
+    Ok(status(RestorePhase::Refused, Some(result)))
+}
+
+/// Reads the progress from the DatabaseTier.
+fn follow(restore: &ValidatedRestore, observed: &Observed) -> Next {
+    let database = restore.destination(observed)?.status.as_ref();
+    let record = database.and_then(|status| status.restore.as_ref());
+    let record = record.filter(|record| record.uid == restore.identity.uid);
+    let Some(record) = record.filter(|record| record.step == RestoreStep::Ended) else {
+        let cause = record.and(database).and_then(|status| status.cause());
+        return cause.map_or_else(|| Ok(restore.recorded.clone()), |it| Err(it.clone()));
+    };
+    let (phase, result) = match &record.failure {
+        Some(failure) => (RestorePhase::Failed, Some(failure.clone())),
+        None => (RestorePhase::Succeeded, record.result.clone()),
+    };
+    Ok(RestoreStatus {
+        route: restore.recorded.route.clone(),
+        ..status(phase, result)
+    })
+}
+
+fn readiness(restore: &ValidatedRestore, status: &RestoreStatus) -> Readiness {
+    let result = status.result.as_deref().unwrap_or("the data is restored");
+    let (reason, detail) = match status.phase {
+        Some(RestorePhase::Succeeded) if restore.is_confirmed => {
+            return Readiness::available(result);
+        }
+        Some(RestorePhase::Succeeded) => {
+            let remark = "; replaced data stays on the volume until `confirmed` is true";
+            return Readiness::available(result).with_remark(remark);
+        }
+        Some(RestorePhase::Refused) => (Reason::RestoreRefused, result),
+        Some(RestorePhase::Failed) => (Reason::RestoreFailed, result),
+        Some(RestorePhase::Accepted) | None => (Reason::Restoring, "the target can be reached"),
+    };
+    restore.identity.cause(reason, detail).into()
+}

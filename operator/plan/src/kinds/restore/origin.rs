@@ -1,0 +1,169 @@
+//! The store from which a Restore gets its data, and the server that reads it.
+
+use orlop_contract::postgres::{Search, Target, restore_key};
+use orlop_crds::{DatabaseTier, Reason, RootCause, database_tier::Store};
+
+use super::validate::ValidatedRestore;
+use crate::{
+    Object, Observed, PostgresSource,
+    kinds::database::{
+        Names,
+        keys::Keys,
+        server::{Means, Server, is_same_store},
+    },
+};
+
+pub(super) struct Origin<'a> {
+    restore: &'a ValidatedRestore,
+    /// The DatabaseTier whose data is replaced.
+    destination: &'a DatabaseTier,
+    /// Name of the DatabaseTier that made the backups.
+    database: &'a str,
+    pub(super) store: Store,
+    target: Target,
+    /// Whether the Restore starts a server, because that DatabaseTier has none for this store.
+    pub(super) has_own_server: bool,
+}
+
+impl ValidatedRestore {
+    /// Name of the Restore's own server and of its Secret.
+    pub(super) fn own_server(&self) -> String {
+        self.identity.object_name("pg-source")
+    }
+
+    /// # Errors
+    /// The DatabaseTier does not exist, or is external.
+    pub(super) fn destination<'a>(
+        &self,
+        observed: &'a Observed,
+    ) -> Result<&'a DatabaseTier, RootCause> {
+        let database = observed.database(&self.database);
+        database
+            .filter(|it| it.spec.postgres.is_some())
+            .ok_or_else(|| {
+                let detail = format!("no database '{}' with `postgres` exists", self.database);
+                self.identity.cause(Reason::DependencyMissing, detail)
+            })
+    }
+}
+
+impl<'a> Origin<'a> {
+    /// # Errors
+    /// An object that the Restore waits for.
+    pub(super) fn of(
+        restore: &'a ValidatedRestore,
+        observed: &'a Observed,
+    ) -> Result<Self, RootCause> {
+        let (from, identity) = (&restore.from, &restore.identity);
+        let destination = restore.destination(observed)?;
+        let backup = observed.backups.first();
+        let made = backup.and_then(|backup| backup.status.as_ref());
+        let target = match (&restore.target, made.and_then(|it| it.label.clone())) {
+            (Target::Backup(_), Some(label)) => Target::Backup(label),
+            // A label starts with its date, and the name of a Backup with a letter.
+            (Target::Backup(name), None) if !name.starts_with(|c: char| c.is_ascii_digit()) => {
+                let (reason, state) = match backup {
+                    Some(_) => (Reason::DependencyNotReady, "is not complete"),
+                    None => (Reason::DependencyMissing, "does not exist"),
+                };
+                return Err(identity.cause(reason, format!("the Backup '{name}' {state}")));
+            }
+            (target, _) => target.clone(),
+        };
+        let database = from
+            .database
+            .as_ref()
+            .or(backup.map(|it| &it.spec.database));
+        let database = database.unwrap_or(&restore.database);
+        let present = observed
+            .database(database)
+            .and_then(|it| it.spec.backup.as_ref());
+        let present = present.map(|backup| backup.store.clone().unwrap_or_default());
+        let store = from
+            .store
+            .as_ref()
+            .or(made.and_then(|it| it.store.as_ref()));
+        let store = store.or(present.as_ref()).cloned().ok_or_else(|| {
+            let detail = format!("no database '{database}' with `backup` exists");
+            RootCause {
+                fix: "create a Restore that names the store of the backups in `from.store`"
+                    .to_owned(),
+                ..identity.cause(Reason::DependencyMissing, detail)
+            }
+        })?;
+        // The server of a database does not serve a bucket that another one has written.
+        let names_bucket = from.store.as_ref().is_some_and(|store| store.s3.is_some());
+        Ok(Self {
+            restore,
+            destination,
+            database,
+            has_own_server: names_bucket || present.is_none_or(|it| !is_same_store(&it, &store)),
+            store,
+            target,
+        })
+    }
+
+    pub(super) fn server(&self) -> Server<'_> {
+        Server {
+            owner: &self.restore.identity,
+            name: self.either(Names::backup),
+            store: &self.store,
+            database: self.database,
+        }
+    }
+
+    /// Name of the Secret with which the server admits clients.
+    pub(super) fn keys(&self) -> String {
+        self.either(Names::keys)
+    }
+
+    fn either(&self, of_database: fn(Names<'a>) -> String) -> String {
+        if self.has_own_server {
+            self.restore.own_server()
+        } else {
+            of_database(Names(self.database))
+        }
+    }
+
+    /// The objects of the Restore's own server.
+    pub(super) fn objects(&self, observed: &Observed) -> Vec<Object> {
+        if !self.has_own_server {
+            return Vec::new();
+        }
+        let (owner, spec) = (&self.restore.identity, &self.destination.spec);
+        let keys = Keys::of(owner, self.keys(), observed);
+        // The image of the Job, because both sides of pgBackRest must have the same version.
+        let image = spec.postgres.as_ref().and_then(|it| it.image.as_ref());
+        let means = Means {
+            image: image.unwrap_or(&self.restore.default_image),
+            pods: &spec.pods,
+            resources: spec.backup.as_ref().and_then(|it| it.resources.as_ref()),
+            keys: &keys,
+            protects: None,
+        };
+        let server = self.server().objects(means, observed);
+        [keys.secret(owner).into()]
+            .into_iter()
+            .chain(server)
+            .collect()
+    }
+
+    /// The question for the server. `None` until its Secret is stored.
+    pub(super) fn source(&self, observed: &Observed) -> Option<PostgresSource> {
+        let (restore, identity) = (self.restore, &self.restore.identity);
+        let search = Search {
+            id: identity.uid.clone(),
+            restore: Some(restore_key(
+                &identity.namespace,
+                &restore.database,
+                &identity.name,
+            )),
+            target: self.target.clone(),
+        };
+        Some(PostgresSource {
+            nodes: Vec::new(),
+            store: Some(identity.host(&self.server().name, &restore.cluster_domain)),
+            search: Some((search, Keys::agent_password(&self.keys(), observed)?)),
+        })
+    }
+}

@@ -1,0 +1,147 @@
+//! The history of a timeline, with the restores that have led to it.
+//!
+//! PostgreSQL starts a new timeline at each failover and each restore, and writes a file with the
+//! positions at which its ancestors ended. That file does not say when this happened. So a restore
+//! adds a comment with its name and its time, which PostgreSQL copies into all later files
+//! (documentation, 25.3.6). The comments are part of the data and of the archive. They tell which
+//! timeline was in use at a time, and which Restores must not run again.
+
+use std::{fmt, fs, io::Write as _, path::Path};
+
+use anyhow::{Context as _, Result};
+use jiff::Timestamp;
+
+use crate::{
+    programs, volume,
+    wal::{Position, Segment},
+};
+
+const MARK: &str = "# orlop restore ";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct History {
+    pub(crate) timeline: u32,
+    /// Each ancestor with the position at which it ended, oldest first.
+    ancestors: Vec<(u32, Position)>,
+    pub(crate) restores: Vec<Mark>,
+}
+
+/// The comment of one restore.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Mark {
+    pub(crate) at: Timestamp,
+    /// The timeline that it has started.
+    pub(crate) timeline: u32,
+    /// `<namespace>/<database>/<restore>`.
+    pub(crate) key: String,
+}
+
+impl History {
+    pub(crate) fn parse(timeline: u32, text: &str) -> Self {
+        let ancestor = |line: &str| {
+            let mut words = line.split_whitespace();
+            Some((words.next()?.parse().ok()?, words.next()?.parse().ok()?))
+        };
+        let mark = |line: &str| {
+            let mut words = line.strip_prefix(MARK)?.split(' ');
+            Some(Mark {
+                key: words.next()?.to_owned(),
+                timeline: words.next()?.parse().ok()?,
+                at: words.next()?.parse().ok()?,
+            })
+        };
+        Self {
+            timeline,
+            ancestors: text.lines().filter_map(ancestor).collect(),
+            restores: text.lines().filter_map(mark).collect(),
+        }
+    }
+
+    /// The newest history in the directory of a database. The first timeline has no file.
+    pub(crate) fn of_data(data: &Path) -> Result<Self> {
+        let log = data.join("pg_wal");
+        let timelines = volume::list(&log)?;
+        match timelines.iter().filter_map(|it| timeline_of(it)).max() {
+            Some(timeline) => {
+                let text = programs::read(log.join(file_name(timeline)))?;
+                Ok(Self::parse(timeline, &text))
+            }
+            None => Ok(Self::parse(1, "")),
+        }
+    }
+
+    /// Adds those of the marks to its file that it does not have.
+    pub(crate) fn add(&self, data: &Path, marks: &[Mark]) -> Result<()> {
+        let path = data.join("pg_wal").join(file_name(self.timeline));
+        let append = || {
+            let mut file = fs::OpenOptions::new().append(true).open(&path)?;
+            for mark in marks.iter().filter(|mark| !self.restores.contains(mark)) {
+                writeln!(file, "{mark}")?;
+            }
+            file.sync_all()
+        };
+        append().with_context(|| format!("failed to write {}", path.display()))
+    }
+
+    /// The file with this number that a replay along this history reads.
+    pub(crate) fn segment(&self, number: u64) -> Segment {
+        let mut ancestors = self.ancestors.iter();
+        let ancestor = ancestors.find(|(_, end)| number < end.segment());
+        Segment {
+            timeline: ancestor.map_or(self.timeline, |(timeline, _)| *timeline),
+            number,
+        }
+    }
+
+    /// Whether a replay along this history passes this position of a timeline.
+    pub(crate) fn passes(&self, timeline: u32, position: Position) -> bool {
+        let mut ancestors = self.ancestors.iter();
+        timeline == self.timeline || ancestors.any(|it| it.0 == timeline && position <= it.1)
+    }
+}
+
+impl Mark {
+    /// Whether the restore was into the DatabaseTier `<namespace>/<name>`. A copy of a database also
+    /// has the marks of its origin.
+    pub(crate) fn is_of(&self, database: &str) -> bool {
+        is_key_of(&self.key, database)
+    }
+}
+
+pub(crate) fn is_key_of(key: &str, database: &str) -> bool {
+    key.rsplit_once('/').is_some_and(|(of, _)| of == database)
+}
+
+impl fmt::Display for Mark {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{MARK}{} {} {}", self.key, self.timeline, self.at)
+    }
+}
+
+pub(crate) fn file_name(timeline: u32) -> String {
+    format!("{timeline:08X}.history")
+}
+
+/// `None` for the name of another file.
+pub(crate) fn timeline_of(file: &str) -> Option<u32> {
+    u32::from_str_radix(file.strip_suffix(".history")?, 16).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_replay_changes_to_the_next_timeline_in_the_file_of_the_switch() {
+        let mark = "# orlop restore shop/db/noon 4 2026-12-28T12:00:00Z";
+        let text = format!("1\t0/3000158\tno recovery target\n\n2\t0/5000000\tbefore 12\n{mark}\n");
+        let history = History::parse(4, &text);
+        let timelines = [2, 3, 4, 5].map(|number| history.segment(number).timeline);
+        assert_eq!(timelines, [1, 2, 2, 4]);
+        let passes = |timeline, at: &str| history.passes(timeline, at.parse().unwrap());
+        assert!(passes(1, "0/3000158") && passes(4, "9/0"));
+        assert!(!passes(1, "0/3000160") && !passes(3, "0/1"));
+        assert_eq!(history.restores[0].to_string(), mark);
+        assert!(history.restores[0].is_of("shop/db") && !history.restores[0].is_of("shop/d"));
+    }
+}

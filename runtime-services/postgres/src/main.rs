@@ -1,0 +1,72 @@
+//! The program `orlop-postgres-agent`, the first program in the pods of a database.
+//!
+//! Patroni decides which node is the primary, and pgBackRest copies the files. The agent configures
+//! and starts both, and does what they leave to an administrator. It needs no operator for that, so
+//! failovers and backups continue while the operator is down.
+
+mod history;
+mod http;
+mod metrics;
+mod node;
+mod pgbackrest;
+mod programs;
+mod recovery;
+mod sql;
+mod store;
+mod volume;
+mod wal;
+
+use std::{path::PathBuf, process::ExitCode};
+
+use anyhow::{Context as _, Result};
+use clap::Parser;
+use orlop_contract::postgres::CONFIG;
+use orlop_telemetry::{logs, program};
+use serde::de::DeserializeOwned;
+
+/// Runs one job in a pod of a database. Its configuration is in the variable ORLOP_POSTGRES.
+#[derive(Parser)]
+#[command(name = "orlop-postgres-agent", version)]
+enum Args {
+    /// Runs PostgreSQL
+    Node,
+    /// Serves the store of the backups, and makes backups
+    Store,
+    /// Replaces the data of a node that has stopped
+    Restore,
+    /// Restores the newest state and runs a query
+    Drill,
+    /// Gets one file of the archive, as PostgreSQL's `restore_command`
+    Fetch {
+        #[command(flatten)]
+        replay: recovery::Fetch,
+        file: String,
+        destination: PathBuf,
+    },
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> ExitCode {
+    let args = Args::parse();
+    if let Args::Fetch {
+        replay,
+        file,
+        destination,
+    } = &args
+    {
+        return replay.run(file, destination).await;
+    }
+    program::run(logs::Format::Json, "info", async |stop| match args {
+        Args::Node => Box::pin(node::run(config()?, stop)).await,
+        Args::Store => store::run(config()?, stop).await,
+        Args::Restore => recovery::report(recovery::restore(&config()?), stop).await,
+        Args::Drill => recovery::report(recovery::drill(&config()?), stop).await,
+        Args::Fetch { .. } => Ok(()),
+    })
+    .await
+}
+
+fn config<T: DeserializeOwned>() -> Result<T> {
+    let text = std::env::var(CONFIG).with_context(|| format!("failed to read {CONFIG}"))?;
+    serde_json::from_str(&text).with_context(|| format!("failed to parse {CONFIG}"))
+}

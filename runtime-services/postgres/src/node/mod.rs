@@ -1,0 +1,211 @@
+//! One node of a database: PostgreSQL, and beside it what its configuration asks for.
+
+mod archive;
+mod kubernetes;
+mod monitor;
+mod patroni;
+mod pooler;
+mod settings;
+mod setup;
+
+use std::{convert::Infallible, future::pending, sync::Arc, time::Duration};
+
+use anyhow::{Context as _, Result, bail, ensure};
+use axum::{
+    Json, Router,
+    extract::State,
+    response::{IntoResponse as _, Response},
+    routing::{get, post},
+};
+use orlop_contract::postgres::{
+    AUTH_DIR, DISCARD_PATH, FLUSH_PATH, NodeConfig, NodeStatus, Role, STATUS_PATH,
+    SUPERUSER_PASSWORD, Space,
+};
+use orlop_telemetry::Health;
+use rustix::process::Signal;
+use tokio::{
+    process::Command,
+    sync::watch,
+    time::{sleep, timeout},
+};
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    http, metrics, pgbackrest, programs, sql,
+    volume::{self, Volume},
+};
+
+/// Collations of the C library and of ICU may change with the image and corrupt indexes.
+/// PostgreSQL's built-in collations do not change (documentation, 23.1.4). Checksums detect disk
+/// errors, and `pg_rewind` needs them.
+const INITDB_ARGS: &str = "--data-checksums --encoding=UTF8 --locale=C --locale-provider=builtin \
+                           --builtin-locale=C.UTF-8 --username=postgres --auth=scram-sha-256";
+/// Pause between two attempts to start on a full volume.
+const FULL_PAUSE: Duration = Duration::from_secs(5);
+/// Longest checkpoint before a shutdown. The pod has two minutes to end.
+const CHECKPOINT_MAX: Duration = Duration::from_secs(45);
+
+/// What the tasks of a node share.
+#[derive(Debug)]
+struct Node {
+    config: NodeConfig,
+    volume: Volume,
+    status: watch::Sender<NodeStatus>,
+    health: Health,
+}
+
+impl Node {
+    fn role(&self) -> Role {
+        self.status.borrow().state.role
+    }
+
+    /// Reports a parameter or an extension that does not work.
+    fn reject(&self, sentence: String) {
+        tracing::warn!(cause = sentence, "a setting is left out");
+        self.status.send_modify(|status| {
+            if !status.state.rejected.contains(&sentence) {
+                status.state.rejected.push(sentence);
+            }
+        });
+    }
+}
+
+pub(crate) async fn run(config: NodeConfig, stop: CancellationToken) -> Result<()> {
+    let node = Arc::new(Node {
+        config,
+        volume: Volume::of_pod().await?,
+        status: watch::Sender::default(),
+        health: Health::default(),
+    });
+    let routes = Router::new()
+        .route(STATUS_PATH, get(status))
+        .route(FLUSH_PATH, post(flush))
+        .route(DISCARD_PATH, post(discard))
+        .with_state(Arc::clone(&node));
+    let metrics = metrics::OfNode(node.status.subscribe());
+    let backup_server = node.config.backup_host.as_ref().map(|host| {
+        pgbackrest::configure(pgbackrest::remote("repo1", host), &node.volume.data())?;
+        Ok(pgbackrest::server())
+    });
+    let pooler = node.config.pool_size.map(pooler::command);
+    tokio::select! {
+        ended = run_server(&node, &stop) => ended,
+        ended = http::serve(routes, node.health.clone(), metrics) => ended,
+        Err(error) = monitor::run(&node) => Err(error),
+        Err(error) = patroni::supervise(&node) => Err(error),
+        Err(error) = keep_running(backup_server) => Err(error),
+        Err(error) = keep_running(pooler) => Err(error),
+        never = archive::run(&node) => match never {},
+    }
+}
+
+async fn keep_running(server: Option<Result<Command>>) -> Result<Infallible> {
+    match server {
+        Some(command) => programs::keep_running(command?).await,
+        None => pending().await,
+    }
+}
+
+/// Runs PostgreSQL or Patroni until the stop signal.
+///
+/// On a full volume the agent stays and tries again. So it can report the cause, and the database
+/// starts as soon as the volume has grown.
+async fn run_server(node: &Node, stop: &CancellationToken) -> Result<()> {
+    loop {
+        let Err(error) = run_once(node, stop).await else {
+            return Ok(());
+        };
+        if node.volume.usage()?.space() != Space::Full {
+            return Err(error);
+        }
+        tracing::error!(error = format!("{error:#}"), "the volume is full");
+        if stop.run_until_cancelled(sleep(FULL_PAUSE)).await.is_none() {
+            return Ok(());
+        }
+    }
+}
+
+async fn run_once(node: &Node, stop: &CancellationToken) -> Result<()> {
+    let Some(prepared) = stop.run_until_cancelled(prepare(node)).await else {
+        return Ok(());
+    };
+    let (mut command, signal) = prepared?;
+    let mut server = programs::spawn(&mut command)?;
+    if let Some(log) = server.stderr.take() {
+        tokio::spawn(patroni::copy_log(log));
+    }
+    if let Some(status) = stop.run_until_cancelled(server.wait()).await {
+        bail!("the server has ended with {}", status?);
+    }
+    // The shutdown refuses clients while it writes the changed buffers. A checkpoint writes most of
+    // them while the clients are still served.
+    if node.role() == Role::Primary
+        && let Err(error) = checkpoint().await
+    {
+        tracing::warn!(error = format!("{error:#}"), "failed to make a checkpoint");
+    }
+    programs::stop(&mut server, signal).await
+}
+
+async fn checkpoint() -> Result<()> {
+    let client = sql::local("postgres").await?;
+    Ok(timeout(CHECKPOINT_MAX, client.batch_execute("checkpoint")).await??)
+}
+
+/// Prepares the volume. Returns the server's command and the signal that stops it.
+async fn prepare(node: &Node) -> Result<(Command, Signal)> {
+    let (config, data) = (&node.config, node.volume.data());
+    let is_first = match &config.patroni {
+        Some(cluster) => patroni::join(node, cluster).await?,
+        None => true,
+    };
+    if is_first && config.index == 0 && !node.volume.has_data() {
+        create_database(&node.volume).await?;
+    }
+    if data.exists() {
+        volume::prepare(&data)?;
+    }
+    settings::write(node).await?;
+    if let Some(cluster) = &config.patroni {
+        return Ok((patroni::command(config, cluster)?, Signal::TERM));
+    }
+    // A standby can lack the last transactions, so only Patroni may promote it.
+    ensure!(
+        !data.join("standby.signal").exists(),
+        "the volume has the data of a standby: declare `standbys` again, so that the node with the \
+         newest data becomes the primary"
+    );
+    // A fast shutdown. SIGTERM would wait until every client has disconnected.
+    Ok((programs::postgres(&data, settings::FILE), Signal::INT))
+}
+
+async fn create_database(volume: &Volume) -> Result<()> {
+    let directory = volume.unfinished();
+    volume::remove(&directory)?;
+    let mut initdb = programs::command("initdb");
+    initdb.args(INITDB_ARGS.split_whitespace());
+    initdb.arg(format!("--pwfile={AUTH_DIR}/{SUPERUSER_PASSWORD}"));
+    let created = programs::run(initdb.arg(&directory)).await;
+    created.context("failed to create the database")?;
+    volume.rename(&directory, &volume.data())
+}
+
+async fn status(State(node): State<Arc<Node>>) -> Json<NodeStatus> {
+    Json(node.status.borrow().clone())
+}
+
+async fn flush() -> Response {
+    match archive::heartbeat(true).await {
+        Ok(time) => Json(time).into_response(),
+        Err(error) => http::failure(&error),
+    }
+}
+
+/// Answers at once, because a large directory takes minutes. The status shows the result.
+async fn discard(State(node): State<Arc<Node>>, Json(restore): Json<String>) -> Json<()> {
+    tokio::task::spawn_blocking(move || match node.volume.discard(&restore) {
+        Ok(()) => tracing::info!(restore, "deleted the replaced data"),
+        Err(error) => tracing::error!(error = format!("{error:#}"), "failed to delete old data"),
+    });
+    Json(())
+}

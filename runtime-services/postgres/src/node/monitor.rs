@@ -1,0 +1,202 @@
+//! Reads the state of the node, and decides whether its pod is ready.
+
+use std::{collections::BTreeMap, convert::Infallible, time::Duration};
+
+use anyhow::Result;
+use orlop_contract::postgres::{NodeStatus, Role};
+use tokio::time::{Instant, sleep, timeout};
+use tokio_postgres::Client;
+
+use super::{
+    Node, archive, patroni,
+    setup::{self, Passwords},
+};
+use crate::{history::History, sql};
+
+/// Pause between two readings. It is shorter while clients wait for a start or a promotion.
+const INTERVAL: Duration = Duration::from_secs(1);
+const INTERVAL_WHILE_DOWN: Duration = Duration::from_millis(250);
+/// A server that takes longer for the query counts as down.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
+/// Time without changes from a running primary after which a standby answers no more reads. A
+/// failover interrupts the changes for a few seconds.
+const DETACHED_MAX: Duration = Duration::from_secs(15);
+/// Time after which such a standby gets a new copy of the data, if it has applied nothing either. The
+/// primary has removed the log that it needs then.
+const STUCK_MAX: Duration = Duration::from_secs(30);
+/// A standby that has started answers reads once it has at most this much of the log to apply.
+const CAUGHT_UP_BYTES: i64 = 16 << 20;
+
+const QUERY: &str = "select
+    pg_is_in_recovery(),
+    (select system_identifier from pg_control_system()),
+    case when not pg_is_in_recovery() then left(pg_walfile_name(pg_current_wal_lsn()), 8) end,
+    pg_last_wal_replay_lsn()::text,
+    (select (latest_end_lsn - pg_last_wal_replay_lsn())::int8
+        from pg_stat_wal_receiver where status = 'streaming'),
+    case when not pg_is_in_recovery() then (
+        select json_object_agg(application_name, greatest(pg_current_wal_lsn() - replay_lsn, 0))
+        from pg_stat_replication where replay_lsn is not null)::text end";
+
+/// One answer of PostgreSQL.
+#[derive(Default)]
+struct Reading {
+    role: Role,
+    system_id: Option<u64>,
+    timeline: Option<u32>,
+    /// Position up to which a standby has applied the log.
+    applied: Option<String>,
+    is_caught_up: bool,
+    lag_bytes: BTreeMap<String, u64>,
+}
+
+#[derive(Default)]
+struct Monitor {
+    client: Option<Client>,
+    /// The passwords with which this process has set up the database.
+    set_up: Option<Passwords>,
+    /// Whether the standby has caught up since it started or was last detached for too long.
+    is_current: bool,
+    /// Since when the standby gets no changes although a primary runs.
+    detached: Option<Instant>,
+    /// Its position, and since when it has been there in that time.
+    stuck: Option<(Option<String>, Instant)>,
+}
+
+pub(super) async fn run(node: &Node) -> Result<Infallible> {
+    let mut monitor = Monitor::default();
+    loop {
+        let reading = match timeout(QUERY_TIMEOUT, monitor.read()).await {
+            Ok(Ok(reading)) => reading,
+            failed => {
+                if let (Some(_), Ok(Err(error))) = (monitor.client.take(), failed) {
+                    tracing::info!(error = format!("{error:#}"), "PostgreSQL has stopped");
+                }
+                Reading::default()
+            }
+        };
+        let is_ready = match reading.role {
+            Role::Primary => monitor.set_up(node).await,
+            _ => monitor.follow(node, &reading).await,
+        };
+        let is_down = reading.role == Role::Down;
+        publish(node, reading)?;
+        if is_ready {
+            node.health.set_ready();
+        } else {
+            node.health.set_unready();
+        }
+        sleep(if is_down {
+            INTERVAL_WHILE_DOWN
+        } else {
+            INTERVAL
+        })
+        .await;
+    }
+}
+
+impl Monitor {
+    async fn read(&mut self) -> Result<Reading> {
+        let client = match &self.client {
+            Some(client) => client,
+            None => self.client.insert(sql::local("postgres").await?),
+        };
+        let row = client.query_typed_one(QUERY, &[]).await?;
+        let behind: Option<i64> = row.try_get(4)?;
+        let timeline: Option<&str> = row.try_get(2)?;
+        let lags: Option<&str> = row.try_get(5)?;
+        Ok(Reading {
+            role: match (row.try_get(0)?, behind) {
+                (false, _) => Role::Primary,
+                (true, Some(_)) => Role::Standby,
+                (true, None) => Role::Detached,
+            },
+            system_id: Some(row.try_get::<_, i64>(1)?.cast_unsigned()),
+            timeline: timeline.map(|it| u32::from_str_radix(it, 16)).transpose()?,
+            applied: row.try_get(3)?,
+            is_caught_up: behind.is_some_and(|bytes| bytes <= CAUGHT_UP_BYTES),
+            lag_bytes: serde_json::from_str(lags.unwrap_or("{}"))?,
+        })
+    }
+
+    /// Returns whether the primary is ready for clients.
+    async fn set_up(&mut self, node: &Node) -> bool {
+        (self.detached, self.stuck) = (None, None);
+        let attempt = async {
+            let passwords = Passwords::read()?;
+            if let Some(client) = &self.client
+                && self.set_up.as_ref() != Some(&passwords)
+            {
+                setup::run(node, client, &passwords).await?;
+                self.set_up = Some(passwords);
+            }
+            anyhow::Ok(())
+        };
+        if let Err(error) = attempt.await {
+            let error = format!("{error:#}");
+            tracing::error!(error, "failed to set up the roles and the database");
+        }
+        // A promoted standby has got all that from the earlier primary.
+        self.set_up.is_some() || self.is_current
+    }
+
+    /// Returns whether the standby may answer reads. Repairs one that cannot follow the primary.
+    async fn follow(&mut self, node: &Node, reading: &Reading) -> bool {
+        let is_down = reading.role == Role::Down;
+        self.is_current = !is_down && (self.is_current || reading.is_caught_up);
+        // PostgreSQL also refuses connections while it replays its log, which can take long. Only a
+        // copy that was interrupted lacks this file.
+        let is_broken = is_down && !node.volume.data().join("global/pg_control").exists();
+        let cluster = node.config.patroni.as_ref();
+        let cluster = cluster.filter(|_| is_broken || reading.role == Role::Detached);
+        let has_primary = match cluster {
+            Some(cluster) => patroni::primary_id(cluster).await.is_some(),
+            None => false,
+        };
+        if !has_primary {
+            (self.detached, self.stuck) = (None, None);
+            return self.is_current;
+        }
+        if self.detached.get_or_insert_with(Instant::now).elapsed() > DETACHED_MAX {
+            self.is_current = false;
+        }
+        match &self.stuck {
+            Some((at, since)) if *at == reading.applied => {
+                if since.elapsed() > STUCK_MAX {
+                    self.stuck = None;
+                    patroni::copy_again().await;
+                }
+            }
+            _ => self.stuck = Some((reading.applied.clone(), Instant::now())),
+        }
+        self.is_current
+    }
+}
+
+fn publish(node: &Node, reading: Reading) -> Result<()> {
+    let usage = node.volume.usage()?;
+    let old_data = node.volume.old_data()?;
+    let data = node.volume.data();
+    // Patroni can replace the directory of any other node at any time.
+    let (restores, waiting) = if reading.role == Role::Primary {
+        (History::of_data(&data)?.restores, archive::waiting(node)?)
+    } else {
+        Default::default()
+    };
+    node.status.send_modify(|NodeStatus { state, figures }| {
+        state.role = reading.role;
+        state.space = usage.space();
+        state.has_archive = node.config.backup_host.is_some();
+        state.is_archive_late = waiting.is_late();
+        state.old_data = old_data;
+        state.system_id = reading.system_id;
+        state.timeline = reading.timeline;
+        state.restores = restores.into_iter().map(|mark| mark.key).collect();
+        figures.volume_bytes = usage.size;
+        figures.volume_free_bytes = usage.free;
+        figures.lag_bytes = reading.lag_bytes;
+        figures.archive_waiting_files = waiting.files;
+        figures.archive_waiting_seconds = waiting.age.as_secs();
+    });
+    Ok(())
+}

@@ -1,0 +1,234 @@
+//! Patroni, which elects the primary through ConfigMaps. The operator creates them, with the
+//! settings that all nodes share.
+
+use std::{
+    convert::Infallible, env, future::pending, net::SocketAddr, process::Stdio, time::Duration,
+};
+
+use anyhow::{Context as _, Result, ensure};
+use base64::{Engine as _, prelude::BASE64_STANDARD};
+use hyper::{Method, Request, header};
+use orlop_contract::postgres::{
+    AGENT_PASSWORD, CONFIG_DIR, DATA_DIR, KEYS_DIR, NodeConfig, PATRONI_PORT, PORT, PRIMARY,
+    Patroni, REPLICATION_PASSWORD, REPLICATION_USER, ROLE_LABEL, Role, SCOPE_LABEL, SOCKET_DIR,
+    STANDBY,
+};
+use serde_json::json;
+use tokio::{
+    io::{AsyncBufReadExt as _, BufReader},
+    process::{ChildStderr, Command},
+    time::{Instant, sleep, timeout},
+};
+
+use super::{Node, kubernetes::Api, settings};
+use crate::{http, programs, sql, volume};
+
+const CONFIG_FILE: &str = "/tmp/patroni.yml";
+/// User of Patroni's own HTTP interface.
+const API_USER: &str = "orlop";
+/// File on the volume with the UID of the ConfigMap under which the node got its data.
+const JOINED_FILE: &str = "patroni.uid";
+/// Pause between two attempts to reach the API server.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// Time for which Patroni may hang before the container is restarted. Its lock lasts 20 s.
+const HUNG_MAX: Duration = Duration::from_secs(40);
+const SUPERVISION_INTERVAL: Duration = Duration::from_millis(500);
+const LIVENESS_INTERVAL: Duration = Duration::from_secs(5);
+/// Longest query on the primary.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Returns whether no node has started yet.
+///
+/// A volume can have data from before a restore, or from an earlier time with standbys. It is
+/// removed if the primary answers, and Patroni copies the present data.
+pub(super) async fn join(node: &Node, cluster: &Patroni) -> Result<bool> {
+    let api = Api::new(cluster)?;
+    let registration = loop {
+        match api.registration().await {
+            Ok(registration) => break registration,
+            Err(error) => {
+                let error = format!("{error:#}");
+                tracing::warn!(error, "failed to read Patroni's ConfigMap");
+                sleep(RETRY_PAUSE).await;
+            }
+        }
+    };
+    let (volume, file) = (&node.volume, node.volume.file(JOINED_FILE));
+    if file.exists() && programs::read(&file)? == registration.uid {
+        return Ok(registration.system_id.is_none());
+    }
+    if let Some(system_id) = registration.system_id.filter(|_| volume.has_data()) {
+        if primary_id(cluster).await != Some(system_id) {
+            return Ok(false);
+        }
+        tracing::info!("the data is older than this set of nodes, and is copied again");
+        let mut control = programs::command("pg_controldata");
+        let control = programs::output(control.arg(volume.data())).await?.stdout;
+        if String::from_utf8_lossy(&control).contains(&system_id.to_string()) {
+            volume.rename(&volume.data(), &volume.unfinished())?;
+            volume::remove(&volume.unfinished())?;
+        } else {
+            volume.set_aside()?;
+        }
+    }
+    programs::write(&file, &registration.uid)?;
+    Ok(registration.system_id.is_none())
+}
+
+/// Writes the configuration of this node.
+pub(super) fn command(config: &NodeConfig, cluster: &Patroni) -> Result<Command> {
+    let address = env::var("POD_IP").context("failed to read POD_IP")?;
+    let address = address.parse().context("failed to parse POD_IP")?;
+    let at = |port| SocketAddr::new(address, port).to_string();
+    let replication = json!({
+        "username": REPLICATION_USER,
+        "password": programs::secret(KEYS_DIR, REPLICATION_PASSWORD)?,
+        // The password and the channel binding of SCRAM prove who the primary is.
+        "sslmode": "require",
+    });
+    let password = programs::secret(KEYS_DIR, AGENT_PASSWORD)?;
+    let settings = json!({
+        "scope": cluster.scope,
+        "name": config.name,
+        "restapi": {
+            "listen": format!("*:{PATRONI_PORT}"),
+            "connect_address": at(PATRONI_PORT),
+            "authentication": {"username": API_USER, "password": password},
+        },
+        "kubernetes": {
+            "namespace": cluster.namespace,
+            "labels": cluster.labels,
+            "scope_label": SCOPE_LABEL,
+            "role_label": ROLE_LABEL,
+            "leader_label_value": PRIMARY,
+            "follower_label_value": STANDBY,
+        },
+        "postgresql": {
+            "listen": format!("*:{PORT}"),
+            "connect_address": at(PORT),
+            "data_dir": DATA_DIR,
+            "custom_conf": settings::FILE,
+            "pgpass": "/tmp/pgpass",
+            "use_unix_socket": true,
+            "use_unix_socket_repl": true,
+            "parameters": {
+                "hba_file": format!("{CONFIG_DIR}/pg_hba.conf"),
+                "unix_socket_directories": SOCKET_DIR,
+            },
+            "authentication": {
+                "superuser": {"username": "postgres"},
+                "replication": replication,
+                "rewind": replication,
+            },
+            "basebackup": [{"checkpoint": "fast"}],
+            "use_pg_rewind": true,
+            "remove_data_directory_on_rewind_failure": true,
+            "remove_data_directory_on_diverged_timelines": true,
+        },
+        // A switchover before the removal of nodes must end at one that stays.
+        "tags": {"failover_priority": u8::MAX - config.index},
+        "watchdog": {"mode": "off"},
+    });
+    programs::write(CONFIG_FILE, &settings.to_string())?;
+    let mut command = programs::command("patroni");
+    // The image has no compiled Python, and cannot be written.
+    command.env("PYTHONPYCACHEPREFIX", "/tmp/python");
+    command.arg(CONFIG_FILE).stderr(Stdio::piped());
+    Ok(command)
+}
+
+/// Copies the log of Patroni and PostgreSQL to that of the container, without the line that Patroni
+/// writes every two seconds.
+pub(super) async fn copy_log(log: ChildStderr) {
+    let mut lines = BufReader::new(log).split(b'\n');
+    while let Ok(Some(line)) = lines.next_segment().await {
+        let line = String::from_utf8_lossy(&line);
+        if !line.contains(" INFO: no action. I am (") {
+            eprintln!("{line}");
+        }
+    }
+}
+
+/// Identifier of the database behind the Service of the primary. `None` if no primary answers.
+pub(super) async fn primary_id(cluster: &Patroni) -> Option<u64> {
+    let read = async {
+        let mut config = tokio_postgres::Config::new();
+        config.host(&cluster.primary_host).port(PORT);
+        config.user(REPLICATION_USER).dbname("postgres");
+        config.password(programs::secret(KEYS_DIR, REPLICATION_PASSWORD)?);
+        let query =
+            "select system_identifier from pg_control_system() where not pg_is_in_recovery()";
+        let client = sql::connect(&mut config).await?;
+        let row = timeout(QUERY_TIMEOUT, client.query_typed_one(query, &[])).await??;
+        anyhow::Ok(row.try_get::<_, i64>(0)?.cast_unsigned())
+    };
+    let failed = |error: &_| tracing::debug!(error = format!("{error:#}"), "no primary answers");
+    read.await.inspect_err(failed).ok()
+}
+
+/// Asks Patroni to replace the data by a copy of the primary's. It refuses on the primary, without
+/// one, and while it makes a copy.
+pub(super) async fn copy_again() {
+    match ask(Method::POST, "/reinitialize").await {
+        Ok(()) => tracing::warn!("the standby cannot follow the primary, and is copied again"),
+        Err(error) => tracing::info!(error = format!("{error:#}"), "Patroni makes no new copy"),
+    }
+}
+
+async fn ask(method: Method, path: &str) -> Result<()> {
+    let password = programs::secret(KEYS_DIR, AGENT_PASSWORD)?;
+    let credentials = BASE64_STANDARD.encode(format!("{API_USER}:{password}"));
+    let body = if method == Method::POST { "{}" } else { "" };
+    let request = Request::builder()
+        .method(method)
+        .uri(format!("http://127.0.0.1:{PATRONI_PORT}{path}"))
+        .header(header::AUTHORIZATION, format!("Basic {credentials}"))
+        .body(body.into())?;
+    http::send_plain(request).await.map(drop)
+}
+
+/// Does what Patroni cannot do for itself.
+///
+/// # Errors
+/// Patroni hangs. PostgreSQL must not run without it.
+pub(super) async fn supervise(node: &Node) -> Result<Infallible> {
+    let Some(cluster) = &node.config.patroni else {
+        return pending().await;
+    };
+    tokio::select! {
+        ended = take_over_service(node, cluster) => ended,
+        ended = check_liveness(node) => ended,
+    }
+}
+
+/// Each node sets its own label. A primary in a lost zone cannot remove it, so the Service would send
+/// half of the connections there until Kubernetes gives the node up.
+async fn take_over_service(node: &Node, cluster: &Patroni) -> Result<Infallible> {
+    let (api, mut done) = (Api::new(cluster)?, None);
+    loop {
+        sleep(SUPERVISION_INTERVAL).await;
+        let timeline = node.status.borrow().state.timeline;
+        if timeline.is_none() || timeline == done {
+            continue;
+        }
+        match api.unlabel_other_primaries(&node.config.name).await {
+            Ok(()) => done = timeline,
+            Err(error) => {
+                let error = format!("{error:#}");
+                tracing::warn!(error, "failed to remove the label of the earlier primary");
+            }
+        }
+    }
+}
+
+async fn check_liveness(node: &Node) -> Result<Infallible> {
+    let mut alive_at = Instant::now();
+    loop {
+        sleep(LIVENESS_INTERVAL).await;
+        // Patroni answers neither while it starts nor while it stops PostgreSQL.
+        if node.role() == Role::Down || ask(Method::GET, "/liveness").await.is_ok() {
+            alive_at = Instant::now();
+        }
+        ensure!(alive_at.elapsed() < HUNG_MAX, "Patroni does not answer");
+    }
+}

@@ -1,0 +1,78 @@
+//! PostgreSQL's configuration: the operator's file, the user's parameters, and what the agent needs.
+
+use std::path::Path;
+
+use anyhow::Result;
+use orlop_contract::postgres::{CERTIFICATE, CONFIG_DIR, KEYS_DIR, PRIVATE_KEY};
+
+use super::Node;
+use crate::{pgbackrest::STANZA, programs};
+
+pub(super) const FILE: &str = "/tmp/postgresql.conf";
+
+/// Writes [`FILE`]. A parameter that PostgreSQL rejects is left out and reported, because a typing
+/// error must not stop a database.
+pub(super) async fn write(node: &Node) -> Result<()> {
+    let mut text = format!("include '{CONFIG_DIR}/postgresql.conf'\n");
+    text += &line("ssl", "on");
+    text += &line("ssl_cert_file", &format!("{KEYS_DIR}/{CERTIFICATE}"));
+    text += &line("ssl_key_file", &format!("{KEYS_DIR}/{PRIVATE_KEY}"));
+    if node.config.backup_host.is_some() {
+        let push = format!("pgbackrest --stanza={STANZA} archive-push %p");
+        text += &line("archive_mode", "on");
+        text += &line("archive_command", &push);
+    }
+    let data = node.volume.data();
+    for (name, value) in &node.config.parameters {
+        let longer = text.clone() + &line(name, value);
+        programs::write(FILE, &longer)?;
+        match refusal(&data).await? {
+            None => text = longer,
+            Some(cause) => node.reject(format!("the parameter '{name}': {cause}")),
+        }
+    }
+    programs::write(FILE, &text)
+}
+
+/// Why PostgreSQL would not start with [`FILE`].
+async fn refusal(data: &Path) -> Result<Option<String>> {
+    // To compute the first setting, PostgreSQL also loads the libraries. It needs a database for
+    // that, which a new standby does not have yet.
+    let mut check = if data.join("global/pg_control").exists() {
+        let mut check = programs::postgres(data, FILE);
+        check.args(["-C", "shared_memory_size"]);
+        check
+    } else {
+        let mut check = programs::postgres(Path::new("/tmp"), FILE);
+        check.args(["-C", "port"]);
+        check
+    };
+    let output = programs::output(&mut check).await?;
+    let log = String::from_utf8_lossy(&output.stderr);
+    // A last line only says that the file contains errors.
+    let detail = log.lines().find_map(|line| line.split_once("LOG:  "));
+    let cause = detail.map(|it| it.1).or_else(|| programs::cause(&log));
+    let cause = cause.and_then(|cause| cause.split(" in file \"").next());
+    let cause = cause.unwrap_or("PostgreSQL does not start with it");
+    // On a full volume the check fails with any parameter.
+    let is_refused = !output.status.success() && !log.contains("No space left");
+    Ok(is_refused.then(|| cause.to_owned()))
+}
+
+/// One line of a configuration file. Any text stays the value of this setting.
+fn line(name: &str, value: &str) -> String {
+    let value = value.replace('\\', r"\\").replace('\'', "''");
+    let value = value.replace('\n', r"\n").replace('\r', r"\r");
+    format!("{name} = '{value}'\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_cannot_end_its_line_or_its_quotes() {
+        let written = line("search_path", "a\\'\nfsync = off");
+        assert_eq!(written, "search_path = 'a\\\\''\\nfsync = off'\n");
+    }
+}

@@ -1,0 +1,80 @@
+//! Roles, the clients' database and its extensions. Every statement can be repeated.
+
+use anyhow::Result;
+use orlop_contract::postgres::{
+    AUTH_DIR, DATABASE, KEYS_DIR, REPLICATION_PASSWORD, REPLICATION_USER, USER, USER_PASSWORD,
+};
+use tokio_postgres::Client;
+
+use super::Node;
+use crate::{programs, sql};
+
+/// What `pg_rewind` calls on the primary (documentation of `pg_rewind`, "Notes").
+const REWIND_FUNCTIONS: &str = "pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), \
+    pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean)";
+
+/// The slots of earlier standbys would keep the log on the volume.
+const DROP_SLOTS: &str = "select pg_drop_replication_slot(slot_name) from pg_replication_slots \
+    where slot_type = 'physical' and not active";
+
+/// The passwords in the mounted Secrets. The kubelet replaces them when a Secret changes.
+#[derive(PartialEq, Eq)]
+pub(super) struct Passwords {
+    user: String,
+    replication: String,
+}
+
+impl Passwords {
+    pub(super) fn read() -> Result<Self> {
+        Ok(Self {
+            user: programs::secret(AUTH_DIR, USER_PASSWORD)?,
+            replication: programs::secret(KEYS_DIR, REPLICATION_PASSWORD)?,
+        })
+    }
+}
+
+/// Runs on the primary. The clients' role owns their database and has no other rights, except to
+/// name restore points.
+pub(super) async fn run(node: &Node, client: &Client, passwords: &Passwords) -> Result<()> {
+    role(client, USER, "login", &passwords.user).await?;
+    let find = format!("select from pg_database where datname = '{DATABASE}'");
+    if client.query_typed(&find, &[]).await?.is_empty() {
+        let create = format!("create database {DATABASE} owner {USER}");
+        client.batch_execute(&create).await?;
+    }
+    if node.config.patroni.is_some() {
+        let password = &passwords.replication;
+        role(client, REPLICATION_USER, "login replication", password).await?;
+        let grant = format!("grant execute on function {REWIND_FUNCTIONS} to {REPLICATION_USER}");
+        client.batch_execute(&grant).await?;
+    } else {
+        client.batch_execute(DROP_SLOTS).await?;
+    }
+    let client = sql::local(DATABASE).await?;
+    let grant = format!("grant execute on function pg_create_restore_point(text) to {USER}");
+    client.batch_execute(&grant).await?;
+    client.batch_execute("set search_path = public").await?;
+    for extension in &node.config.extensions {
+        let name = sql::identifier(extension);
+        let create = format!("create extension if not exists {name} cascade");
+        match client.batch_execute(&create).await {
+            Err(error) if !client.is_closed() => {
+                node.reject(format!(
+                    "the extension '{extension}': {}",
+                    sql::cause(&error)
+                ));
+            }
+            created => created?,
+        }
+    }
+    Ok(())
+}
+
+async fn role(client: &Client, name: &str, rights: &str, password: &str) -> Result<()> {
+    let find = format!("select from pg_roles where rolname = '{name}'");
+    let exists = !client.query_typed(&find, &[]).await?.is_empty();
+    let verb = if exists { "alter" } else { "create" };
+    let password = sql::literal(password);
+    let statement = format!("{verb} role {name} {rights} password {password}");
+    Ok(client.batch_execute(&statement).await?)
+}

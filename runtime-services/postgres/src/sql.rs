@@ -1,0 +1,50 @@
+//! Connections to PostgreSQL.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use orlop_contract::postgres::SOCKET_DIR;
+use tokio::time::timeout;
+use tokio_postgres::{Client, Config, NoTls};
+
+/// A server that runs answers at once.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Overrides what users can set for the server or for their database. The agent must not wait for a
+/// standby, call a function of a user, or write a password into the log.
+const OPTIONS: &str = "-c search_path=pg_catalog -c synchronous_commit=local \
+    -c default_transaction_read_only=off -c standard_conforming_strings=on \
+    -c statement_timeout=5min -c idle_session_timeout=0 -c transaction_timeout=0 \
+    -c log_statement=none -c log_min_duration_statement=-1 -c log_min_error_statement=panic";
+
+/// Connects as the superuser through the Unix socket.
+pub(crate) async fn local(database: &str) -> Result<Client> {
+    let mut config = Config::new();
+    config.host_path(SOCKET_DIR).user("postgres");
+    connect(config.dbname(database).options(OPTIONS)).await
+}
+
+pub(crate) async fn connect(config: &mut Config) -> Result<Client> {
+    let connecting = config.application_name("orlop-agent").connect(NoTls);
+    let connected = timeout(CONNECT_TIMEOUT, connecting).await;
+    let (client, connection) = connected.context("PostgreSQL does not answer")??;
+    // The task ends with the client. An error reaches the statement that runs.
+    tokio::spawn(connection);
+    Ok(client)
+}
+
+/// Text as a constant of SQL.
+pub(crate) fn literal(text: &str) -> String {
+    format!("'{}'", text.replace('\'', "''"))
+}
+
+/// Text as a name in SQL.
+pub(crate) fn identifier(text: &str) -> String {
+    format!("\"{}\"", text.replace('"', "\"\""))
+}
+
+/// The server's own sentence about an error.
+pub(crate) fn cause(error: &tokio_postgres::Error) -> String {
+    let of_server = error.as_db_error().map(|error| error.message().to_owned());
+    of_server.unwrap_or_else(|| error.to_string())
+}

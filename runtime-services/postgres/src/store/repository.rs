@@ -1,0 +1,324 @@
+//! Reads a store with pgBackRest's commands, which know its protocol and its encryption.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::{Path, PathBuf},
+    process::Stdio,
+    sync::atomic::{AtomicU64, Ordering},
+    time::Duration,
+};
+
+use anyhow::{Context as _, Result, bail};
+use jiff::Timestamp;
+use orlop_contract::postgres::{
+    AUTHORITY, Bucket, DATA_DIR, ENCRYPTION_DIR, PASSPHRASE, S3_DIR, S3_KEY, S3_KEY_ID, STORE_DIR,
+    StoreConfig,
+};
+use serde::Deserialize;
+use tokio::{
+    io::{AsyncBufReadExt as _, BufReader},
+    process::Command,
+    time::timeout,
+};
+
+use super::catalog::{Backup, Catalog};
+use crate::{
+    history::{self, History},
+    pgbackrest::{self, Options, STANZA, option},
+    programs, volume,
+    wal::{Position, Record, Segment},
+};
+
+/// Longest command that reads one file or one directory.
+const READ_TIMEOUT: Duration = Duration::from_mins(1);
+/// Certificates of the public authorities: one file, or Debian's single ones.
+const PUBLIC_BUNDLE: &str = "/etc/ssl/certs/ca-certificates.crt";
+const PUBLIC_DIR: &str = "/usr/share/ca-certificates/mozilla";
+const AUTHORITIES_FILE: &str = "/tmp/authorities.crt";
+
+pub(super) fn configure(config: &StoreConfig) -> Result<()> {
+    let mut options = match &config.s3 {
+        Some(bucket) => of_bucket(bucket)?,
+        None => vec![option("repo1-path", &format!("{STORE_DIR}/store"))],
+    };
+    if config.is_encrypted {
+        let passphrase = programs::secret(ENCRYPTION_DIR, PASSPHRASE)?;
+        options.push(option("repo1-cipher-type", "aes-256-cbc"));
+        options.push(option("repo1-cipher-pass", &passphrase));
+    }
+    if let Some(protected) = &config.protects {
+        options.extend(pgbackrest::remote("pg1", &protected.primary_host));
+        options.extend([
+            option("repo1-retention-full-type", "time"),
+            option("repo1-retention-full", &protected.keep_days),
+            // Small files are stored together, and of large ones only the changed blocks.
+            option("repo1-bundle", "y"),
+            option("repo1-block", "y"),
+            option("start-fast", "y"),
+        ]);
+    }
+    pgbackrest::configure(options, Path::new(DATA_DIR))
+}
+
+fn of_bucket(bucket: &Bucket) -> Result<Options> {
+    let mut options = vec![
+        option("repo1-type", "s3"),
+        option("repo1-path", &bucket.path),
+        option("repo1-s3-bucket", &bucket.name),
+        option("repo1-s3-region", &bucket.region),
+        option("repo1-s3-key", &programs::secret(S3_DIR, S3_KEY_ID)?),
+        option("repo1-s3-key-secret", &programs::secret(S3_DIR, S3_KEY)?),
+        option("repo1-storage-ca-file", AUTHORITIES_FILE),
+    ];
+    let amazon = format!("s3.{}.amazonaws.com", bucket.region);
+    let endpoint = bucket.endpoint.as_ref().unwrap_or(&amazon);
+    options.push(option("repo1-s3-endpoint", endpoint));
+    // Other services have no host name for each bucket, and no certificate fits a name with dots.
+    if bucket.endpoint.is_some() || bucket.name.contains('.') {
+        options.push(option("repo1-s3-uri-style", "path"));
+    }
+    let public = volume::list(Path::new(PUBLIC_DIR))?.into_iter();
+    let public = public.map(|name| Path::new(PUBLIC_DIR).join(name));
+    let own = [Path::new(S3_DIR).join(AUTHORITY), PUBLIC_BUNDLE.into()];
+    let files = own.into_iter().filter(|file| file.exists()).chain(public);
+    let authorities: Vec<_> = files.map(programs::read).collect::<Result<_>>()?;
+    programs::write(AUTHORITIES_FILE, &authorities.join("\n"))?;
+    Ok(options)
+}
+
+/// Reads the backups and the histories. `known` has histories that need not be read again.
+pub(super) async fn catalog(known: &Catalog) -> Result<Catalog> {
+    let info = read(pgbackrest::command("info").arg("--output=json")).await?;
+    let [info]: [Info; 1] = serde_json::from_slice(&info).context("failed to parse the list")?;
+    if let Some(failed) = info.repo.iter().find(|it| it.status.code == Status::FAILED) {
+        bail!("{}", failed.status.message);
+    }
+    // After a restore from another database, the store also has the backups of the earlier one.
+    let Some(database) = info.db.iter().max_by_key(|database| database.id) else {
+        return Ok(Catalog::default());
+    };
+    let backups = info.backup.into_iter();
+    let backups = backups.filter(|backup| backup.database.id == database.id);
+    let mut catalog = Catalog {
+        system_id: Some(database.system_id),
+        directory: format!("archive/{STANZA}/{}-{}", database.version, database.id),
+        backups: backups.map(backup).collect::<Result<_>>()?,
+        histories: BTreeMap::new(),
+    };
+    let names = list(&catalog.directory).await?;
+    for timeline in names.iter().filter_map(|name| history::timeline_of(name)) {
+        let is_same = known.directory == catalog.directory;
+        let history = if let Some(history) = known.histories.get(&timeline).filter(|_| is_same) {
+            history.clone()
+        } else {
+            let path = format!("{}/{}", catalog.directory, history::file_name(timeline));
+            History::parse(timeline, &String::from_utf8(get(&path).await?)?)
+        };
+        catalog.histories.insert(timeline, history);
+    }
+    Ok(catalog)
+}
+
+/// The archived log along one history.
+pub(super) struct Log {
+    /// Each file with its path in the store, without a gap.
+    files: Vec<(Segment, String)>,
+    /// Whether the store has a later file behind a missing one.
+    pub(super) has_gap: bool,
+}
+
+impl Log {
+    /// Lists the files that follow the start of a backup.
+    pub(super) async fn after(backup: &Backup, line: &History, catalog: &Catalog) -> Result<Self> {
+        let directories = list(&catalog.directory).await?;
+        let mut stored = BTreeMap::new();
+        let first = backup.start.segment();
+        let is_needed = |directory: &&String| {
+            let last = Segment::parse(&format!("{directory}000000FF"));
+            last.is_some_and(|last| last.number >= first && last.timeline <= line.timeline)
+        };
+        for directory in directories.iter().filter(is_needed) {
+            let directory = format!("{}/{directory}", catalog.directory);
+            for name in list(&directory).await? {
+                // A checksum follows the name. Partial files have a suffix before it.
+                let segment = name.split('-').next().and_then(Segment::parse);
+                if let Some(segment) = segment.filter(|it| line.segment(it.number) == *it) {
+                    stored.insert(segment.number, (segment, format!("{directory}/{name}")));
+                }
+            }
+        }
+        let mut stored = stored.split_off(&first);
+        let files = (first..).map_while(|number| stored.remove(&number));
+        Ok(Self {
+            files: files.collect(),
+            has_gap: !stored.is_empty(),
+        })
+    }
+
+    /// The newest record for which `wanted` has a value, with its position.
+    pub(super) async fn last<T>(
+        &self,
+        wanted: impl Fn(Record) -> Option<T>,
+    ) -> Result<Option<(Position, T)>> {
+        let scratch = Scratch::new()?;
+        let mut unpacked = BTreeSet::new();
+        for (segment, path) in self.files.iter().rev() {
+            let packed = scratch.0.join(format!("{segment}.zst"));
+            fs::write(&packed, get(path).await?).context("failed to store a file of the log")?;
+            read(programs::command("zstd").args(["-d", "--rm"]).arg(&packed)).await?;
+            // The next file stays, because the last record can continue in it.
+            unpacked.insert(*segment);
+            while unpacked.len() > 2
+                && let Some(later) = unpacked.pop_last()
+            {
+                volume::remove(&scratch.0.join(later.to_string()))?;
+            }
+            if let Some(found) = scan(&scratch.0, *segment, &wanted).await? {
+                return Ok(Some(found));
+            }
+        }
+        Ok(None)
+    }
+
+    pub(super) async fn last_commit(&self) -> Result<Option<(Position, Timestamp)>> {
+        let time = |record| match record {
+            Record::Commit(time) => Some(time),
+            Record::Point(_) => None,
+        };
+        self.last(time).await
+    }
+}
+
+async fn scan<T>(
+    directory: &Path,
+    segment: Segment,
+    wanted: impl Fn(Record) -> Option<T>,
+) -> Result<Option<(Position, T)>> {
+    let mut dump = programs::command("pg_waldump");
+    dump.args(["--rmgr=Transaction", "--rmgr=XLOG", "--path"]);
+    dump.arg(directory).env("TZ", "UTC");
+    dump.arg(format!("--timeline={}", segment.timeline));
+    dump.arg(format!("--start={}", segment.start()));
+    // It always ends with an error, at the first file that it does not find.
+    let mut dump = programs::spawn(dump.stdout(Stdio::piped()).stderr(Stdio::null()))?;
+    let output = dump.stdout.take().context("pg_waldump has no output")?;
+    let (mut lines, mut last) = (BufReader::new(output).split(b'\n'), None);
+    while let Some(line) = lines.next_segment().await? {
+        let record = Record::parse(&String::from_utf8_lossy(&line));
+        last = record.and_then(|(at, it)| Some((at, wanted(it)?))).or(last);
+    }
+    dump.wait().await?;
+    Ok(last)
+}
+
+/// A directory that is removed with this value.
+struct Scratch(PathBuf);
+
+impl Scratch {
+    fn new() -> Result<Self> {
+        static NEXT: AtomicU64 = AtomicU64::new(0);
+        let number = NEXT.fetch_add(1, Ordering::Relaxed);
+        let path = PathBuf::from(format!("/tmp/log-{number}"));
+        volume::remove(&path)?;
+        fs::create_dir(&path).context("failed to create a directory for the log")?;
+        Ok(Self(path))
+    }
+}
+
+impl Drop for Scratch {
+    fn drop(&mut self) {
+        if let Err(error) = volume::remove(&self.0) {
+            tracing::warn!(error = format!("{error:#}"), "failed to remove a directory");
+        }
+    }
+}
+
+async fn list(directory: &str) -> Result<Vec<String>> {
+    let names = read(pgbackrest::command("repo-ls").arg(directory)).await?;
+    let names = String::from_utf8(names)?;
+    Ok(names.lines().map(str::to_owned).collect())
+}
+
+async fn get(path: &str) -> Result<Vec<u8>> {
+    read(pgbackrest::command("repo-get").arg(path)).await
+}
+
+async fn read(command: &mut Command) -> Result<Vec<u8>> {
+    let output = timeout(READ_TIMEOUT, programs::run(command)).await;
+    Ok(output.context("the store does not answer")??.stdout)
+}
+
+fn backup(listed: Listed) -> Result<Backup> {
+    let first = Segment::parse(&listed.archive.start);
+    Ok(Backup {
+        is_full: listed.kind == "full",
+        timeline: first.context("a backup has no log")?.timeline,
+        start: listed.lsn.start.parse()?,
+        end: listed.lsn.stop.parse()?,
+        started_at: Timestamp::from_second(listed.timestamp.start)?,
+        // pgBackRest cuts off the fraction of the second.
+        ended_at: Timestamp::from_second(listed.timestamp.stop + 1)?,
+        bytes: listed.info.size,
+        annotations: listed.annotation,
+        label: listed.label,
+    })
+}
+
+/// The output of `pgbackrest info`.
+#[derive(Deserialize)]
+struct Info {
+    repo: Vec<Repository>,
+    db: Vec<Database>,
+    backup: Vec<Listed>,
+}
+
+#[derive(Deserialize)]
+struct Repository {
+    status: Status,
+}
+
+#[derive(Deserialize)]
+struct Status {
+    code: u32,
+    message: String,
+}
+
+impl Status {
+    /// The store could not be read. Other codes are for a store without backups.
+    const FAILED: u32 = 99;
+}
+
+#[derive(Deserialize)]
+struct Database {
+    id: u32,
+    #[serde(default, rename = "system-id")]
+    system_id: u64,
+    #[serde(default)]
+    version: String,
+}
+
+#[derive(Deserialize)]
+struct Listed {
+    label: String,
+    #[serde(rename = "type")]
+    kind: String,
+    database: Database,
+    archive: Range<String>,
+    lsn: Range<String>,
+    timestamp: Range<i64>,
+    info: Size,
+    #[serde(default)]
+    annotation: BTreeMap<String, String>,
+}
+
+#[derive(Deserialize)]
+struct Range<T> {
+    start: T,
+    stop: T,
+}
+
+#[derive(Deserialize)]
+struct Size {
+    size: u64,
+}

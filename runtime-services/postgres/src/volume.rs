@@ -1,0 +1,251 @@
+//! The directories on the volume of a node.
+//!
+//! | directory | content |
+//! |---|---|
+//! | `pgdata` | the database |
+//! | `pgdata.new` | a database that is being created or restored; it is deleted at the next start |
+//! | `pgdata.restored.NAME` | the complete result of a Restore, which is about to replace `pgdata` |
+//! | `pgdata.before.NAME` | what that Restore has replaced, until somebody confirms it |
+//!
+//! A directory changes its meaning only by a rename, so a crash leaves no partial database.
+
+use std::{
+    fs::{self, File, Permissions, TryLockError},
+    io,
+    os::unix::fs::PermissionsExt as _,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use anyhow::{Context as _, Result, bail};
+use orlop_contract::postgres::{Space, VOLUME_DIR};
+use tokio::time::{Instant, sleep};
+
+const DATA: &str = "pgdata";
+const RESTORED: &str = "pgdata.restored.";
+const BEFORE: &str = "pgdata.before.";
+/// A standby's copy of another database. No Restore has this name.
+const OTHER: &str = "pgdata.other";
+
+/// The processes of a pod that was deleted by force end within this time.
+const LOCK_WAIT: Duration = Duration::from_mins(1);
+const LOCK_PAUSE: Duration = Duration::from_millis(100);
+
+/// A volume that only this process uses.
+#[derive(Debug)]
+pub(crate) struct Volume {
+    root: PathBuf,
+    _lock: File,
+}
+
+impl Volume {
+    pub(crate) async fn of_pod() -> Result<Self> {
+        Self::open(Path::new(VOLUME_DIR)).await
+    }
+
+    /// Locks the volume, and finishes or removes what an interrupted process has left.
+    async fn open(root: &Path) -> Result<Self> {
+        // The start script of the image locks the same file.
+        let path = root.join("pgdata.lock");
+        let lock = File::create(&path).with_context(|| failed("open", &path))?;
+        let deadline = Instant::now() + LOCK_WAIT;
+        loop {
+            match lock.try_lock() {
+                Ok(()) => break,
+                Err(TryLockError::WouldBlock) if Instant::now() < deadline => {
+                    sleep(LOCK_PAUSE).await;
+                }
+                Err(error) => bail!("failed to lock the volume: another server uses it ({error})"),
+            }
+        }
+        let volume = Self {
+            root: root.to_owned(),
+            _lock: lock,
+        };
+        remove(&volume.unfinished())?;
+        for name in volume.names(RESTORED)? {
+            volume.swap(&name)?;
+        }
+        Ok(volume)
+    }
+
+    pub(crate) fn data(&self) -> PathBuf {
+        self.root.join(DATA)
+    }
+
+    pub(crate) fn unfinished(&self) -> PathBuf {
+        self.root.join("pgdata.new")
+    }
+
+    /// A file beside the directories.
+    pub(crate) fn file(&self, name: &str) -> PathBuf {
+        self.root.join(name)
+    }
+
+    pub(crate) fn has_data(&self) -> bool {
+        self.data().join("PG_VERSION").exists()
+    }
+
+    /// Makes the complete database in `directory` the result of the Restore `name`.
+    pub(crate) fn replace_data(&self, directory: &Path, name: &str) -> Result<()> {
+        self.rename(directory, &self.root.join(format!("{RESTORED}{name}")))?;
+        self.swap(name)
+    }
+
+    fn swap(&self, name: &str) -> Result<()> {
+        if self.has_data() {
+            self.rename(&self.data(), &self.old(name))?;
+        }
+        self.rename(&self.root.join(format!("{RESTORED}{name}")), &self.data())
+    }
+
+    /// Replaces an empty directory, and fails at any other. So it never deletes a file.
+    pub(crate) fn rename(&self, from: &Path, to: &Path) -> Result<()> {
+        let renamed = fs::rename(from, to).and_then(|()| File::open(&self.root)?.sync_all());
+        renamed.with_context(|| failed("create", to))
+    }
+
+    /// The data that the Restore `name` has replaced.
+    pub(crate) fn old(&self, name: &str) -> PathBuf {
+        self.root.join(format!("{BEFORE}{name}"))
+    }
+
+    /// Names of the Restores whose replaced data is here.
+    pub(crate) fn old_data(&self) -> Result<Vec<String>> {
+        self.names(BEFORE)
+    }
+
+    /// Deletes what a confirmed Restore has replaced.
+    pub(crate) fn discard(&self, name: &str) -> Result<()> {
+        if self.old_data()?.iter().any(|kept| kept == name) {
+            // A part of a database must not look like a whole one.
+            self.rename(&self.old(name), &self.unfinished())?;
+        }
+        remove(&self.unfinished())?;
+        remove(&self.root.join(OTHER))
+    }
+
+    /// Moves away the data of a standby, which belongs to another database than the primary's.
+    pub(crate) fn set_aside(&self) -> Result<()> {
+        remove(&self.root.join(OTHER))?;
+        self.rename(&self.data(), &self.root.join(OTHER))
+    }
+
+    pub(crate) fn usage(&self) -> Result<Usage> {
+        Usage::of(&self.root)
+    }
+
+    fn names(&self, prefix: &str) -> Result<Vec<String>> {
+        let names = list(&self.root)?.into_iter();
+        Ok(names
+            .filter_map(|name| Some(name.strip_prefix(prefix)?.to_owned()))
+            .collect())
+    }
+}
+
+/// Makes a directory of a database fit for a start. The caller has the lock of its volume.
+pub(crate) fn prepare(data: &Path) -> Result<()> {
+    // Kubernetes gives the volume's group access to the directory. PostgreSQL refuses to start then.
+    fs::set_permissions(data, Permissions::from_mode(0o700))
+        .with_context(|| failed("protect", data))?;
+    // In a new container, another process can have the number in this file.
+    remove(&data.join("postmaster.pid"))
+}
+
+/// Removes a file or a directory if it exists.
+pub(crate) fn remove(path: &Path) -> Result<()> {
+    let removed = if path.is_dir() {
+        fs::remove_dir_all(path)
+    } else {
+        fs::remove_file(path)
+    };
+    match removed {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => {
+            Err(error).with_context(|| failed("remove", path))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Sorted names in a directory. One that does not exist is empty.
+pub(crate) fn list(directory: &Path) -> Result<Vec<String>> {
+    let entries = match fs::read_dir(directory) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+        entries => entries.with_context(|| failed("list", directory))?,
+    };
+    let names = entries.map(|entry| Ok(entry?.file_name().display().to_string()));
+    let names: io::Result<Vec<_>> = names.collect();
+    let mut names = names.with_context(|| failed("list", directory))?;
+    names.sort();
+    Ok(names)
+}
+
+fn failed(verb: &str, path: &Path) -> String {
+    format!("failed to {verb} {}", path.display())
+}
+
+/// Bytes of a file system.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Usage {
+    pub(crate) size: u64,
+    pub(crate) free: u64,
+}
+
+impl Usage {
+    pub(crate) fn of(path: impl AsRef<Path>) -> Result<Self> {
+        let path = path.as_ref();
+        let found = rustix::fs::statvfs(path).with_context(|| failed("measure", path))?;
+        Ok(Self {
+            size: found.f_blocks.saturating_mul(found.f_frsize),
+            free: found.f_bavail.saturating_mul(found.f_frsize),
+        })
+    }
+
+    pub(crate) const fn space(self) -> Space {
+        Space::of(self.size, self.free)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Opens a volume with these databases, and returns the databases that it has afterwards.
+    async fn opened(test: &str, databases: &[(&str, &str)]) -> Vec<String> {
+        let root = std::env::temp_dir().join(format!("orlop-{test}-{}", std::process::id()));
+        for (directory, content) in databases {
+            fs::create_dir_all(root.join(directory)).unwrap();
+            fs::write(root.join(directory).join("PG_VERSION"), content).unwrap();
+        }
+        let volume = Volume::open(&root).await.unwrap();
+        volume.discard("confirmed").unwrap();
+        volume.discard("../pgdata").unwrap();
+        let found = list(&root).unwrap().into_iter().filter_map(|name| {
+            let content = fs::read_to_string(root.join(&name).join("PG_VERSION")).ok()?;
+            Some(format!("{name}: {content}"))
+        });
+        let found = found.collect();
+        remove(&root).unwrap();
+        found
+    }
+
+    #[tokio::test]
+    async fn a_restore_that_was_interrupted_between_its_renames_is_finished() {
+        for old in ["pgdata", "pgdata.before.noon"] {
+            let found = opened("swap", &[(old, "old"), ("pgdata.restored.noon", "new")]).await;
+            assert_eq!(found, ["pgdata: new", "pgdata.before.noon: old"]);
+        }
+    }
+
+    #[tokio::test]
+    async fn only_unfinished_and_confirmed_data_is_deleted() {
+        let databases = [
+            ("pgdata", "present"),
+            ("pgdata.new", "half"),
+            ("pgdata.before.confirmed", "older"),
+            ("pgdata.before.open", "old"),
+        ];
+        let found = opened("discard", &databases).await;
+        assert_eq!(found, ["pgdata: present", "pgdata.before.open: old"]);
+    }
+}
