@@ -117,6 +117,19 @@ fn descriptions_name_the_defaults_of_the_code() {
     cache("replicasPerShard", &Valkey::DEFAULT_REPLICAS_PER_SHARD);
     cache("memory", &Valkey::DEFAULT_MEMORY);
 
+    let workers = default_below(&texts, "WorkerPool.spec");
+    workers("concurrency", &WorkerPoolSpec::DEFAULT_CONCURRENCY);
+    workers("replicas", &WorkerPoolSpec::DEFAULT_REPLICAS);
+    workers("handler.http.timeout", &HttpHandler::DEFAULT_TIMEOUT);
+    workers("scale.min", &Scale::DEFAULT_MIN);
+    workers("scale.drainWithin", &Scale::DEFAULT_DRAIN_WITHIN);
+    let service_time = Scale::DEFAULT_EXPECTED_SERVICE_TIME;
+    workers("scale.expectedServiceTime", &service_time);
+}
+
+#[test]
+fn descriptions_of_a_database_name_the_defaults_of_the_code() {
+    let texts = Texts::read();
     let database = default_below(&texts, "DatabaseTier.spec.postgres");
     database("version", &PostgresVersion::default().as_str());
     database("storage", &Postgres::DEFAULT_STORAGE);
@@ -129,15 +142,6 @@ fn descriptions_name_the_defaults_of_the_code() {
     backup("store.s3.region", &S3Store::DEFAULT_REGION);
     let query = format!("`{}`", RestoreDrill::DEFAULT_QUERY);
     backup("restoreDrill.query", &query);
-
-    let workers = default_below(&texts, "WorkerPool.spec");
-    workers("concurrency", &WorkerPoolSpec::DEFAULT_CONCURRENCY);
-    workers("replicas", &WorkerPoolSpec::DEFAULT_REPLICAS);
-    workers("handler.http.timeout", &HttpHandler::DEFAULT_TIMEOUT);
-    workers("scale.min", &Scale::DEFAULT_MIN);
-    workers("scale.drainWithin", &Scale::DEFAULT_DRAIN_WITHIN);
-    let service_time = Scale::DEFAULT_EXPECTED_SERVICE_TIME;
-    workers("scale.expectedServiceTime", &service_time);
 }
 
 /// Returns a function that checks the default in the description of a field below `parent`.

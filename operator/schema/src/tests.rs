@@ -97,7 +97,7 @@ fn an_unknown_kind_is_refused_with_the_known_kinds() {
         messages(&json!({"apiVersion": "v1", "kind": "Pod"})),
         [
             "apiVersion: must be orlop.dev/v1alpha1, but is 'v1'",
-            "kind: must be one of AppPlatform, AppService, BrokerTier, CacheTier, DatabaseTier, WorkerPool, but is 'Pod'",
+            "kind: must be one of AppPlatform, AppService, Backup, BrokerTier, CacheTier, DatabaseTier, Restore, WorkerPool, but is 'Pod'",
         ]
     );
     assert_eq!(messages(&json!([])), [": must be an object, but is a list"]);
@@ -242,17 +242,57 @@ fn immutable_fields_cannot_change_and_count_as_their_default_if_missing() {
             true,
         ),
     ] {
-        let found = kinds().iter().find(|found| found.name == kind).unwrap();
-        let manifest = |spec| json!({"metadata": {"name": "a"}, "spec": spec});
-        let violations = found
-            .rules
-            .check_change(&manifest(after.clone()), &manifest(before.clone()));
-        assert_eq!(
-            violations.iter().any(|it| it.message.contains("cannot be")),
-            refused,
-            "{kind}: from {before} to {after}: {violations:?}"
-        );
+        assert_change(kind, &before, &after, refused);
     }
+}
+
+#[test]
+fn a_database_can_get_and_lose_standbys_and_backups() {
+    let plain = json!({"postgres": {}});
+    let protected = json!({"postgres": {"standbys": 2}, "backup": {}});
+    assert_change("DatabaseTier", &plain, &protected, false);
+    assert_change("DatabaseTier", &protected, &plain, false);
+}
+
+#[test]
+fn a_backup_keeps_its_database() {
+    let spec = json!({"database": "a"});
+    assert_change("Backup", &spec, &spec, false);
+    assert_change("Backup", &spec, &json!({"database": "b"}), true);
+}
+
+#[test]
+fn only_the_confirmation_of_a_restore_can_change() {
+    let from = |bucket| json!({"store": {"s3": {"bucket": bucket, "secretName": "keys"}}});
+    let smallest = json!({"database": "a"});
+    let full = json!({"database": "a", "from": from("first"), "to": {"point": "noon"}});
+    for before in [smallest, full] {
+        for (field, value, refused) in [
+            ("confirmed", json!(true), false),
+            ("database", json!("b"), true),
+            ("from", from("second"), true),
+            ("to", json!({"point": "night"}), true),
+            ("to", json!({"backup": "noon"}), true),
+        ] {
+            let mut after = before.clone();
+            after[field] = value;
+            assert_change("Restore", &before, &after, refused);
+            assert_change("Restore", &after, &before, refused);
+        }
+    }
+}
+
+/// Checks whether a rule refuses the change of a spec.
+fn assert_change(kind: &str, before: &Value, after: &Value, refused: bool) {
+    let found = kinds().iter().find(|found| found.name == kind).unwrap();
+    let manifest = |spec| json!({"metadata": {"name": "a"}, "spec": spec});
+    let violations = found
+        .rules
+        .check_change(&manifest(after), &manifest(before));
+    let change = format!("{kind}: from {before} to {after}: {violations:?}");
+    let is_refused = violations.iter().any(|it| it.message.contains("cannot be"));
+    assert_eq!(is_refused, refused, "{change}");
+    assert_eq!(violations.is_empty(), !refused, "{change}");
 }
 
 #[test]

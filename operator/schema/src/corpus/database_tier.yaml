@@ -32,3 +32,36 @@ kind: DatabaseTier
 metadata: {name: elsewhere}
 spec:
   external: {secretName: elsewhere}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: DatabaseTier
+metadata: {name: on-volume}
+spec:
+  postgres:
+    standbys: 2
+    parameters: {disk: 64MB}
+    extensions: [vector]
+    pooler: {connections: 10}
+  backup:
+    schedule: 30 3 * * *
+    keep: 72h
+    store:
+      volume: {storage: 10Gi, storageClassName: cheap}
+      encryptionSecretName: passphrase
+    restoreDrill: {schedule: "@weekly", query: select count(*) from orders}
+    resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: DatabaseTier
+metadata: {name: in-bucket}
+spec:
+  postgres: {}
+  backup:
+    store:
+      s3:
+        bucket: backups
+        path: /shop/db
+        endpoint: https://minio.storage:9000
+        region: eu-west-1
+        secretName: bucket-keys
+    resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}

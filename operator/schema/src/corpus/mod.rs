@@ -10,6 +10,7 @@
 )]
 
 mod application;
+mod databases;
 mod fields;
 mod location;
 mod objects;
@@ -105,9 +106,11 @@ fn seeds(kind: &Kind) -> Vec<Value> {
     let text = match kind.name.as_str() {
         "AppPlatform" => include_str!("app_platform.yaml"),
         "AppService" => include_str!("app_service.yaml"),
+        "Backup" => include_str!("backup.yaml"),
         "BrokerTier" => include_str!("broker_tier.yaml"),
         "CacheTier" => include_str!("cache_tier.yaml"),
         "DatabaseTier" => include_str!("database_tier.yaml"),
+        "Restore" => include_str!("restore.yaml"),
         "WorkerPool" => include_str!("worker_pool.yaml"),
         other => unreachable!("{other} has seeds"),
     };

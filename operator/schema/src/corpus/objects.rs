@@ -2,37 +2,13 @@
 
 use serde_json::{Value, json};
 
-use super::{Case, application, tiers};
+use super::{Case, application, databases, tiers};
 use crate::Kind;
 
 pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
     let mut relations: Vec<_> = of_seed(0, identity()).collect();
     match kind.name.as_str() {
-        "AppPlatform" => {
-            relations.extend(of_seed(0, name_lengths(30)));
-            relations.extend(of_seed(0, application::references()));
-            relations.extend(of_seed(0, application::routes()));
-            relations.extend(of_seed(0, application::jobs()));
-            relations.extend(of_seed(0, application::object_names()));
-            relations.extend(of_seed(0, application::cors()));
-            relations.extend(of_seed(0, application::cdn()));
-            for (pointer, field) in [
-                ("/spec/services/0/resources", "spec.services[0].resources"),
-                ("/spec/edge/resources", "spec.edge.resources"),
-            ] {
-                relations.extend(of_seed(0, resources(pointer, field)));
-            }
-            relations.extend(of_seed(
-                0,
-                pod_options("/spec/services/0", "spec.services[0]"),
-            ));
-            relations.extend(of_seed(0, application::largest()));
-            relations.extend(of_seed(2, application::components()));
-            let service = ["spec.services[0]", "spec.services[0].scale"];
-            relations.extend(of_seed(0, tiers::scale("/spec/services/0", service, false)));
-            let api = ["spec.apis[0]", "spec.apis[0].scale"];
-            relations.extend(of_seed(2, tiers::scale("/spec/apis/0", api, true)));
-        }
+        "AppPlatform" => relations.extend(of_application()),
         "AppService" => {
             relations.extend(of_seed(0, name_lengths(52)));
             relations.extend(of_seed(0, resources("/spec/resources", "spec.resources")));
@@ -46,6 +22,7 @@ pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
             relations.extend(of_seed(0, promotion()));
             relations.extend(of_seed(0, preview()));
         }
+        "Backup" => relations.extend(of_seed(0, name_lengths(52))),
         "BrokerTier" => {
             relations.extend(of_seed(0, name_lengths(52)));
             relations.extend(of_seed(
@@ -65,12 +42,18 @@ pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
         }
         "DatabaseTier" => {
             relations.extend(of_seed(0, name_lengths(52)));
-            relations.extend(of_seed(
-                0,
-                resources("/spec/postgres/resources", "spec.postgres.resources"),
-            ));
+            let limits = resources("/spec/postgres/resources", "spec.postgres.resources");
+            relations.extend(of_seed(0, limits));
             relations.extend(of_seed(0, pod_options("/spec", "spec")));
-            relations.extend(of_seed(2, tiers::external()));
+            relations.extend(of_seed(2, databases::external("/spec", "spec")));
+            let store = databases::store("/spec/backup/store", "spec.backup.store");
+            relations.extend(of_seed(3, store));
+        }
+        "Restore" => {
+            relations.extend(of_seed(0, name_lengths(52)));
+            let store = databases::store("/spec/from/store", "spec.from.store");
+            relations.extend(of_seed(0, store));
+            relations.extend(of_seed(1, databases::old_data()));
         }
         "WorkerPool" => {
             relations.extend(of_seed(0, name_lengths(52)));
@@ -90,6 +73,42 @@ pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
             refused_at: refused_at.map(str::to_owned),
         })
         .collect()
+}
+
+/// Each relation with the index of its seed.
+fn of_application() -> Vec<(usize, Relation<'static>)> {
+    let mut relations = Vec::new();
+    relations.extend(of_seed(0, name_lengths(30)));
+    relations.extend(of_seed(0, application::references()));
+    relations.extend(of_seed(0, application::routes()));
+    relations.extend(of_seed(0, application::jobs()));
+    relations.extend(of_seed(0, application::object_names()));
+    relations.extend(of_seed(0, application::cors()));
+    relations.extend(of_seed(0, application::cdn()));
+    for (pointer, field) in [
+        ("/spec/services/0/resources", "spec.services[0].resources"),
+        ("/spec/edge/resources", "spec.edge.resources"),
+    ] {
+        relations.extend(of_seed(0, resources(pointer, field)));
+    }
+    relations.extend(of_seed(
+        0,
+        pod_options("/spec/services/0", "spec.services[0]"),
+    ));
+    relations.extend(of_seed(0, application::largest()));
+    relations.extend(of_seed(2, application::components()));
+    let service = ["spec.services[0]", "spec.services[0].scale"];
+    relations.extend(of_seed(0, tiers::scale("/spec/services/0", service, false)));
+    let api = ["spec.apis[0]", "spec.apis[0].scale"];
+    relations.extend(of_seed(2, tiers::scale("/spec/apis/0", api, true)));
+    let external = databases::external("/spec/databases/2", "spec.databases[2]");
+    relations.extend(of_seed(0, external));
+    let store = databases::store(
+        "/spec/databases/0/backup/store",
+        "spec.databases[0].backup.store",
+    );
+    relations.extend(of_seed(3, store));
+    relations
 }
 
 fn of_seed(

@@ -22,6 +22,7 @@ pub(super) fn matching(pattern: Option<&Regex>, length: usize) -> Option<String>
         "@daily".to_owned(),
         "99999ms".repeat(4),
         format!("http://{}", "a".repeat(length.saturating_sub(7))),
+        format!("https://{}", "a".repeat(length.saturating_sub(8))),
         format!("{}.{}", "1".repeat(12), "1".repeat(6)),
         "*".to_owned(),
         "::".to_owned(),

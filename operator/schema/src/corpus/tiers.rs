@@ -5,7 +5,12 @@ use serde_json::{Value, json};
 use super::objects::Relation;
 
 /// A case with one change of the seed.
-fn edit<'a>(what: &str, pointer: &str, value: Value, refused_at: Option<&'a str>) -> Relation<'a> {
+pub(super) fn edit<'a>(
+    what: &str,
+    pointer: &str,
+    value: Value,
+    refused_at: Option<&'a str>,
+) -> Relation<'a> {
     (
         what.to_owned(),
         vec![(pointer.to_owned(), value)],
@@ -227,23 +232,6 @@ pub(super) fn retry() -> Vec<Relation<'static>> {
             Some(FIELD),
         ),
         retry("no backoffs", json!({}), None),
-    ]
-}
-
-pub(super) fn external() -> Vec<Relation<'static>> {
-    vec![
-        edit(
-            "an external database that is deleted",
-            "/spec/deletion",
-            json!("Delete"),
-            Some("spec"),
-        ),
-        edit(
-            "an external database with a node selector",
-            "/spec/nodeSelector",
-            json!({"disk": "ssd"}),
-            None,
-        ),
     ]
 }
 
