@@ -27,7 +27,7 @@
 - alert: OrlopTargetDown
   expr: |-
     min by (namespace, application, component) (
-      up{job=~"orlop-(api|broker|cache|edge|service|worker)", ${watched}}
+      up{job=~"orlop-(api|broker|cache|database|edge|service|worker)", ${watched}}
     ) == 0
   for: ${forSeconds}s
   labels: {severity: warning}
@@ -37,11 +37,12 @@
       A pod of {{ $labels.application }}/{{ $labels.component }} in namespace
       {{ $labels.namespace }} does not answer. Alerts that need its metrics cannot fire.
 
-# While the pods of a release start, the previous revision gets the requests.
+# While the pods of a release start, the previous revision gets the requests. A Backup or a Restore
+# is a task. Its database reports what it means for the application.
 - alert: OrlopApplicationNotReady
   expr: |-
     min by (namespace, application) (
-      orlop_status_ready{${operator}, ${watched}, reason!~"AwaitingPromotion|Draining|Migrating|ReleaseHeld"}
+      orlop_status_ready{${operator}, ${watched}, kind!~"Backup|Restore", reason!~"AwaitingPromotion|Draining|Migrating|ReleaseHeld"}
       unless (
         orlop_status_ready{${operator}, ${watched}, reason=~"Progressing|Starting"}
         and on (namespace, application) orlop_status_release_start_time_seconds{${operator}, ${watched}}
@@ -192,3 +193,92 @@
     description: >-
       {{ printf "%.0f" $value }} jobs are in the queue {{ $labels.queue }} of
       {{ $labels.application }} in namespace {{ $labels.namespace }}.
+
+# The operator also reports a database without pods, and the nodes also report without the operator.
+- alert: OrlopPrimaryMissing
+  expr: |-
+    max by (namespace, application, component) (
+      orlop_postgres_up{${operator}, ${watched}} or orlop_database_primary{job="orlop-database", ${watched}}
+    ) == 0
+    unless on (namespace, application, component)
+      orlop_status_ready{${operator}, ${watched}, kind="DatabaseTier", reason="Restoring"}
+  for: ${forSeconds}s
+  labels: {severity: critical}
+  annotations:
+    summary: A database has no primary.
+    description: >-
+      No node of {{ $labels.application }}/{{ $labels.component }} in namespace
+      {{ $labels.namespace }} accepts writes.
+
+# A standby without a running pod has no metrics. While the primary runs, these reasons are about a standby.
+- alert: OrlopStandbyMissing
+  expr: |-
+    min by (namespace, application, component) (
+      orlop_database_primary{job="orlop-database", ${watched}} + orlop_database_standby{job="orlop-database", ${watched}}
+      or orlop_status_ready{${operator}, ${watched}, kind="DatabaseTier",
+        reason=~"CrashLooping|Degraded|ImagePullFailed|OutOfMemory|PodsForbidden|ProbeFailing|QuotaExceeded|Unschedulable|VolumePending"}
+    ) == 0
+    and on (namespace, application, component) orlop_database_primary{job="orlop-database", ${watched}} == 1
+  for: ${forSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: A database has fewer standbys than declared.
+    description: >-
+      A standby of {{ $labels.application }}/{{ $labels.component }} in namespace
+      {{ $labels.namespace }} does not get the changes of the primary.
+
+# The limit is four files of the log.
+- alert: OrlopStandbyLagging
+  expr: |-
+    max by (namespace, application, component, standby) (
+      orlop_database_standby_lag_bytes{job="orlop-database", ${watched}}
+    ) > 64 * 1024 * 1024
+  for: ${forSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: A standby does not keep up with its primary.
+    description: >-
+      The standby {{ $labels.standby }} in namespace {{ $labels.namespace }} is
+      {{ $value | humanize1024 }}B behind.
+
+- alert: OrlopArchiveFailing
+  expr: |-
+    max by (namespace, application, component) (
+      orlop_database_archive_waiting_seconds{job="orlop-database", ${watched}}
+    ) > ${forSeconds}
+  labels: {severity: critical}
+  annotations:
+    summary: The changes of a database do not reach the store of its backups.
+    description: >-
+      A change of {{ $labels.application }}/{{ $labels.component }} in namespace
+      {{ $labels.namespace }} has waited for {{ $value | humanizeDuration }}. The log fills the
+      volume of the primary.
+
+- alert: OrlopDataNotProtected
+  expr: |-
+    max by (namespace, application, component) (
+      orlop_database_backup_failing{job="orlop-database", ${watched}}
+    ) == 1
+  for: ${forSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: The backups of a database do not work.
+    description: >-
+      A restore of {{ $labels.application }}/{{ $labels.component }} in namespace
+      {{ $labels.namespace }} may fail. Its condition `DataProtected` names the cause.
+
+# The pod of a node keeps its name, but that of a backup server does not.
+- alert: OrlopDatabaseVolumeNearlyFull
+  expr: |-
+    100 * max by (namespace, application, component, volume) (label_replace(
+      1 - orlop_database_volume_free_bytes{job="orlop-database", ${watched}}
+        / orlop_database_volume_bytes{job="orlop-database", ${watched}},
+      "volume", "$1$2", "pod", "(.+-pg-backup)-.+|(.+)"
+    )) > 85
+  for: ${forSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: A volume of a database or of its backups is nearly full.
+    description: >-
+      {{ printf "%.0f" $value }}% of the volume of {{ $labels.volume }} in namespace
+      {{ $labels.namespace }} is used.

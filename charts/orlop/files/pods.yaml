@@ -16,6 +16,10 @@ cache:
   ownerKind: CacheTier
   # Only the proxies have this port.
   endpoint: {port: health}
+database:
+  ownerKind: DatabaseTier
+  # The agents of the nodes and of the backup server.
+  endpoint: {port: health}
 edge:
   ownerKind: AppPlatform
   endpoint: {port: metrics}

@@ -10,16 +10,18 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [orlop.dev]
-  resources: [appplatforms, appservices, brokertiers, cachetiers, databasetiers, workerpools]
+  resources: [appplatforms, appservices, backups, brokertiers, cachetiers, databasetiers, restores, workerpools]
   verbs: [get, list, watch]
 - apiGroups: [orlop.dev]
   resources:
   - appplatforms/status
   - appservices/status
   - appservices/scale
+  - backups/status
   - brokertiers/status
   - cachetiers/status
   - databasetiers/status
+  - restores/status
   - workerpools/status
   - workerpools/scale
   verbs: [get]
@@ -34,7 +36,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [orlop.dev]
-  resources: [appplatforms, appservices, brokertiers, cachetiers, databasetiers, workerpools]
+  resources: [appplatforms, appservices, backups, brokertiers, cachetiers, databasetiers, restores, workerpools]
   verbs: [create, update, patch, delete, deletecollection]
 - apiGroups: [orlop.dev]
   resources: [appservices/scale, workerpools/scale]

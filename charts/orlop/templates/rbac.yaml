@@ -7,7 +7,7 @@ metadata:
   labels: {{- include "orlop.labels" . | nindent 4 }}
 rules:
 - apiGroups: [orlop.dev]
-  resources: [appplatforms]
+  resources: [appplatforms, backups, restores]
   verbs: [get, list, watch]
 - apiGroups: [orlop.dev]
   resources: [appservices, brokertiers, cachetiers, databasetiers, workerpools]
@@ -16,9 +16,11 @@ rules:
   resources:
   - appplatforms/status
   - appservices/status
+  - backups/status
   - brokertiers/status
   - cachetiers/status
   - databasetiers/status
+  - restores/status
   - workerpools/status
   verbs: [patch]
 # Needed to create objects whose owner reference has `blockOwnerDeletion`.
@@ -29,6 +31,7 @@ rules:
   - brokertiers/finalizers
   - cachetiers/finalizers
   - databasetiers/finalizers
+  - restores/finalizers
   - workerpools/finalizers
   verbs: [update]
 - apiGroups: [apps]
@@ -57,9 +60,18 @@ rules:
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
   verbs: [get, list, watch, create, patch, delete]
+# The operator changes no pod. It needs `patch` to grant it to the nodes of a database, which label
+# themselves as primary or standby.
 - apiGroups: [""]
   resources: [pods]
-  verbs: [get, list, watch]
+  verbs: [get, list, watch, patch]
+# The account of these nodes. Without `escalate` and `bind`, the operator can grant only rights that it has.
+- apiGroups: [""]
+  resources: [serviceaccounts]
+  verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [rbac.authorization.k8s.io]
+  resources: [roles, rolebindings]
+  verbs: [get, list, watch, create, patch, delete]
 # Read before the start of a new revision.
 - apiGroups: [""]
   resources: [resourcequotas]

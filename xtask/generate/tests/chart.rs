@@ -138,14 +138,26 @@ fn the_operator_cannot_give_itself_more_rights() {
                 "{role}: {rule}"
             );
         }
-        for group in ["rbac.authorization.k8s.io", "admissionregistration.k8s.io"] {
-            assert!(
-                !rule["apiGroups"]
-                    .as_array()
-                    .unwrap()
-                    .contains(&json!(group)),
-                "{role}: {rule}"
-            );
+        let groups = rule["apiGroups"].as_array().unwrap();
+        let admission = json!("admissionregistration.k8s.io");
+        assert!(!groups.contains(&admission), "{role}: {rule}");
+        // Without these verbs, a Role or a RoleBinding can only pass on rights of its author.
+        if groups.contains(&json!("rbac.authorization.k8s.io")) {
+            let namespaced = json!(["roles", "rolebindings"]);
+            assert_eq!(rule["resources"], namespaced, "{role}");
+        }
+    }
+}
+
+#[test]
+fn the_readme_names_every_resource_of_kubernetes_that_the_operator_may_use() {
+    let readme = std::fs::read_to_string(chart().join("README.md")).unwrap();
+    for (role, rule) in rules(&objects(&[r#"crds={"enabled":false}"#])) {
+        if rule["apiGroups"] != json!(["orlop.dev"]) {
+            for resource in rule["resources"].as_array().unwrap() {
+                let name = format!("`{}`", resource.as_str().unwrap());
+                assert!(readme.contains(&name), "{role}: {name}");
+            }
         }
     }
 }
@@ -203,9 +215,11 @@ fn the_chart_contains_all_definitions_and_keeps_them_when_it_is_removed() {
         [
             "AppPlatform",
             "AppService",
+            "Backup",
             "BrokerTier",
             "CacheTier",
             "DatabaseTier",
+            "Restore",
             "WorkerPool"
         ]
     );

@@ -1714,6 +1714,161 @@ spec:
                 items:
                   description: Database of the application.
                   properties:
+                    backup:
+                      description: "Backups, which a Restore needs. Not allowed with `external`. Default: none."
+                      properties:
+                        keep:
+                          description: "How far back a restore can reach, rounded up to whole days. Default: 168h."
+                          maxLength: 32
+                          pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be at least 24h and at most 87600h
+                            rule: duration(self) >= duration('24h') && duration(self) <= duration('87600h')
+                        resources:
+                          description: "CPU and memory of the backup server. Default: requests of 10m and 32Mi, and a limit of 512Mi. Fields: see `appplatforms.spec.services.initContainers.resources`."
+                          properties:
+                            limits:
+                              properties:
+                                cpu:
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  x-kubernetes-int-or-string: true
+                                memory:
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  x-kubernetes-int-or-string: true
+                              type: object
+                            requests:
+                              properties:
+                                cpu:
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  x-kubernetes-int-or-string: true
+                                memory:
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  x-kubernetes-int-or-string: true
+                              type: object
+                          type: object
+                          x-kubernetes-validations:
+                          - message: "`requests.cpu` must be less than or equal to `limits.cpu`"
+                            rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
+                          - message: "`requests.memory` must be less than or equal to `limits.memory`"
+                            rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                        restoreDrill:
+                          description: "Regular test of the backups. Its result is in the condition `DataProtected`. Default: none."
+                          properties:
+                            query:
+                              description: |-
+                                SQL that runs as the user of the clients. The test passes if the first value of its result is
+                                not false, 0 or null. Default: `select true`.
+                              maxLength: 4096
+                              minLength: 1
+                              type: string
+                            schedule:
+                              description: Times of the test in cron syntax and in UTC, for example `@weekly`.
+                              maxLength: 100
+                              minLength: 6
+                              pattern: >-
+                                ^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[0-9A-Za-z*?/,-]+(
+                                +[0-9A-Za-z*?/,-]+){4})$
+                              type: string
+                          required:
+                          - schedule
+                          type: object
+                        schedule:
+                          description: |-
+                            Times of the backups in cron syntax and in UTC, for example `30 3 * * *`. Changes are archived
+                            every minute whatever the schedule, so more backups only make a restore faster. Default:
+                            @daily.
+                          maxLength: 100
+                          minLength: 6
+                          pattern: >-
+                            ^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[0-9A-Za-z*?/,-]+(
+                            +[0-9A-Za-z*?/,-]+){4})$
+                          type: string
+                        store:
+                          description: "Where the backups are. Default: a volume of their own."
+                          properties:
+                            encryptionSecretName:
+                              description: |-
+                                Name of a Secret with the key `passphrase`, which encrypts the store with AES-256. It must be
+                                set before the first backup, and no restore works without it. Default: no encryption.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              type: string
+                            s3:
+                              description: A bucket of Amazon S3 or of a compatible service.
+                              properties:
+                                bucket:
+                                  description: Name of an existing bucket.
+                                  maxLength: 63
+                                  minLength: 3
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  type: string
+                                endpoint:
+                                  description: "Address of a compatible service, for example `https://minio.storage:9000`. Default: Amazon S3."
+                                  maxLength: 270
+                                  pattern: ^https://[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?/?$
+                                  type: string
+                                path:
+                                  description: "Directory in the bucket. Each database needs its own. Default: `/<namespace>/<database>`."
+                                  maxLength: 512
+                                  minLength: 1
+                                  pattern: ^/[-a-zA-Z0-9._~/]*$
+                                  type: string
+                                region:
+                                  description: "Region of the bucket. Default: us-east-1."
+                                  maxLength: 63
+                                  minLength: 1
+                                  pattern: ^[-A-Za-z0-9._]+$
+                                  type: string
+                                secretName:
+                                  description: |-
+                                    Name of a Secret with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, and with
+                                    `ca.crt` if a private authority has signed the certificate of the service.
+                                  maxLength: 253
+                                  minLength: 1
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  type: string
+                              required:
+                              - bucket
+                              - secretName
+                              type: object
+                            volume:
+                              description: The PersistentVolumeClaim `<database>-pg-backup`. It is lost with the cluster.
+                              properties:
+                                storage:
+                                  description: |-
+                                    Size of the volume. It can grow if the storage class allows it. Default: three times the
+                                    `storage` of the database.
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  x-kubernetes-int-or-string: true
+                                  x-kubernetes-validations:
+                                  - message: must be at least 256Mi and at most 64Ti
+                                    rule: >-
+                                      quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
+                                      quantity(string(self)).compareTo(quantity('64Ti')) <= 0
+                                storageClassName:
+                                  description: "Storage class of a new volume. Default: that of the database."
+                                  maxLength: 253
+                                  minLength: 1
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  type: string
+                              type: object
+                          type: object
+                          x-kubernetes-validations:
+                          - message: "`volume` and `s3` must not both be set"
+                            rule: "!(has(self.volume) && has(self.s3))"
+                      type: object
                     deletion:
                       description: |-
                         Whether data and credentials stay when this object is deleted. A new object with the same
@@ -1728,7 +1883,7 @@ spec:
                         secretName:
                           description: |-
                             Name of a Secret in the same namespace with the keys `type`, `host`, `port`, `database`,
-                            `username`, `password` and `uri`.
+                            `username`, `password` and `uri`, and optionally `read-uri` with the address of its standbys.
                           maxLength: 253
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -1784,14 +1939,48 @@ spec:
                         PostgreSQL that Orlop runs. Exactly one of `postgres` and `external` must be
                         set.
                       properties:
+                        extensions:
+                          description: |-
+                            Extensions that are created in the database, for example `vector` or `pg_trgm`. A change
+                            restarts the nodes. An extension that leaves the list is not dropped. Default: none.
+                          items:
+                            maxLength: 63
+                            minLength: 1
+                            pattern: ^[-A-Za-z0-9._]+$
+                            type: string
+                          maxItems: 64
+                          type: array
                         image:
                           description: |-
-                            Container image that is compatible with the official one of the same major version. Default:
-                            the image that Orlop provided when the database was created.
+                            Container image that is compatible with the official one of the same major version. With
+                            `standbys`, `parameters`, `extensions`, `pooler` or `backup`, it also needs the programs that
+                            Orlop's image has for them. Default: Orlop's image, in the version of the last restart.
                           maxLength: 512
                           minLength: 1
                           pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                           type: string
+                        parameters:
+                          additionalProperties:
+                            description: "Value of a setting, as text: `\"200\"`, `64MB`, `\"on\"`."
+                            maxLength: 1024
+                            type: string
+                          description: |-
+                            Settings of PostgreSQL, for example `work_mem: 64MB`. They replace those that follow from the
+                            memory. A change restarts the nodes. Default: none.
+                          maxProperties: 128
+                          type: object
+                        pooler:
+                          description: |-
+                            PgBouncer, which lets many clients share few connections, one transaction at a time. Its
+                            address is `pooled-uri` in the binding. Default: none.
+                          properties:
+                            connections:
+                              description: "Number of connections to PostgreSQL that the clients share. Default: 20."
+                              format: int32
+                              maximum: 1000.0
+                              minimum: 1.0
+                              type: integer
+                          type: object
                         resources:
                           description: |-
                             CPU and memory of the database. The sizes of its buffers follow from the memory limit.
@@ -1829,8 +2018,16 @@ spec:
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                           - message: "`requests.memory` must be less than or equal to `limits.memory`"
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                        standbys:
+                          description: |-
+                            Number of copies beside the primary, spread over zones. A commit waits for one of them, they
+                            answer reads, and one takes over when the primary fails. Default: 0.
+                          format: int32
+                          maximum: 8.0
+                          minimum: 0.0
+                          type: integer
                         storage:
-                          description: "Size of the volume. It can grow if the storage class allows it. Default: 1Gi."
+                          description: "Size of each node's volume. It can grow if the storage class allows it. Default: 1Gi."
                           maxLength: 20
                           minimum: 0.0
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -1909,6 +2106,8 @@ spec:
                     rule: "[has(self.postgres), has(self.external)].filter(x, x).size() == 1"
                   - message: "`deletion` must not be set with `external`, because Orlop does not delete an existing database"
                     rule: "!(has(self.external) && has(self.deletion))"
+                  - message: "`backup` must not be set with `external`, because Orlop does not run that database"
+                    rule: "!(has(self.external) && has(self.backup))"
                   - message: "`postgres` and `external` cannot be replaced by each other, because the data would not move; create another database"
                     rule: has(self.postgres) == has(oldSelf.postgres)
                 maxItems: 8
@@ -6505,6 +6704,11 @@ spec:
                     - ProbeFailing
                     - MigrationFailed
                     - JobFailed
+                    - RestoreRefused
+                    - RestoreFailed
+                    - BackupFailed
+                    - BackupExpired
+                    - ArchiveFailing
                     - QueueMissing
                     - DependencyMissing
                     - BindingMissing
@@ -6519,6 +6723,7 @@ spec:
                     - AwaitingPromotion
                     - Draining
                     - Migrating
+                    - Restoring
                     - Starting
                     - Progressing
                     - Available
@@ -6594,6 +6799,11 @@ spec:
                           - ProbeFailing
                           - MigrationFailed
                           - JobFailed
+                          - RestoreRefused
+                          - RestoreFailed
+                          - BackupFailed
+                          - BackupExpired
+                          - ArchiveFailing
                           - QueueMissing
                           - DependencyMissing
                           - BindingMissing
@@ -6608,6 +6818,7 @@ spec:
                           - AwaitingPromotion
                           - Draining
                           - Migrating
+                          - Restoring
                           - Starting
                           - Progressing
                           - Available
@@ -6663,6 +6874,11 @@ spec:
                       - ProbeFailing
                       - MigrationFailed
                       - JobFailed
+                      - RestoreRefused
+                      - RestoreFailed
+                      - BackupFailed
+                      - BackupExpired
+                      - ArchiveFailing
                       - QueueMissing
                       - DependencyMissing
                       - BindingMissing
@@ -6677,6 +6893,7 @@ spec:
                       - AwaitingPromotion
                       - Draining
                       - Migrating
+                      - Restoring
                       - Starting
                       - Progressing
                       - Available
@@ -6749,7 +6966,8 @@ spec:
               conditions:
                 description: |-
                   State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
-                  `Released`, and a service with `scale` adds `ScalingActive`.
+                  `Released`, a service with `scale` adds `ScalingActive`, and a database with `backup`
+                  adds `DataProtected`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API

@@ -2247,6 +2247,11 @@ spec:
                     - ProbeFailing
                     - MigrationFailed
                     - JobFailed
+                    - RestoreRefused
+                    - RestoreFailed
+                    - BackupFailed
+                    - BackupExpired
+                    - ArchiveFailing
                     - QueueMissing
                     - DependencyMissing
                     - BindingMissing
@@ -2261,6 +2266,7 @@ spec:
                     - AwaitingPromotion
                     - Draining
                     - Migrating
+                    - Restoring
                     - Starting
                     - Progressing
                     - Available
@@ -2300,7 +2306,8 @@ spec:
               conditions:
                 description: |-
                   State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
-                  `Released`, and a service with `scale` adds `ScalingActive`.
+                  `Released`, a service with `scale` adds `ScalingActive`, and a database with `backup`
+                  adds `DataProtected`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API

@@ -450,6 +450,11 @@ spec:
                     - ProbeFailing
                     - MigrationFailed
                     - JobFailed
+                    - RestoreRefused
+                    - RestoreFailed
+                    - BackupFailed
+                    - BackupExpired
+                    - ArchiveFailing
                     - QueueMissing
                     - DependencyMissing
                     - BindingMissing
@@ -464,6 +469,7 @@ spec:
                     - AwaitingPromotion
                     - Draining
                     - Migrating
+                    - Restoring
                     - Starting
                     - Progressing
                     - Available
@@ -478,7 +484,8 @@ spec:
               conditions:
                 description: |-
                   State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
-                  `Released`, and a service with `scale` adds `ScalingActive`.
+                  `Released`, a service with `scale` adds `ScalingActive`, and a database with `backup`
+                  adds `DataProtected`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API

@@ -14,7 +14,7 @@ const ENABLED: [&str; 4] = [
 ];
 
 /// Files that register or read metrics, and the prefixes that they add to the names.
-const SOURCES: [(&str, &[&str]); 13] = [
+const SOURCES: [(&str, &[&str]); 16] = [
     (
         "operator/controller/src/metrics.rs",
         &["", "controller_runtime_", "workqueue_"],
@@ -26,17 +26,20 @@ const SOURCES: [(&str, &[&str]); 13] = [
         &["rabbitmq_detailed_"],
     ),
     (
-        "operator/controller/src/protocols/postgres.rs",
+        "operator/controller/src/protocols/postgres/statistics.rs",
         &["orlop_postgres_"],
     ),
     (
         "operator/controller/src/protocols/valkey/statistics.rs",
         &["orlop_valkey_"],
     ),
+    ("operator/controller/src/statistics.rs", &[""]),
     ("runtime-services/api/src/metrics.rs", &[""]),
+    ("runtime-services/api/src/store/servers.rs", &[""]),
     ("runtime-services/api/src/cache/metrics.rs", &[""]),
     ("runtime-services/api/src/events/metrics.rs", &[""]),
     ("runtime-services/edge-metrics/src/errors.rs", &[""]),
+    ("runtime-services/postgres/src/metrics.rs", &[""]),
     ("runtime-services/telemetry/src/build.rs", &[""]),
     ("runtime-services/telemetry/src/process.rs", &[""]),
     ("runtime-services/worker/src/stats.rs", &["orlop_worker_"]),
@@ -83,7 +86,8 @@ fn exists(metric: &str) -> bool {
     let family = without(metric, &["_total", "_bucket", "_sum", "_count"]);
     let names = [metric, family, without(family, &["_seconds", "_bytes"])];
     SOURCES.iter().any(|(file, prefixes)| {
-        let source = read(file);
+        // The operator builds the name of `orlop_postgres_up` from that of the server.
+        let source = read(file).replace("{server}", "postgres");
         let code = source.split("#[cfg(test)]").next().unwrap();
         let is_named = |prefix: &&str| {
             let mut names = names.iter().filter_map(|name| name.strip_prefix(prefix));
@@ -156,7 +160,7 @@ fn helm_does_not_change_the_dashboards_and_they_name_no_data_source() {
 fn monitors_and_alerts_cover_the_watched_namespaces() {
     let objects = with_monitoring(&[r#"operator.watchNamespaces=["bay","1"]"#]);
     let monitors = of_kind(&objects, "PodMonitor");
-    assert_eq!(monitors.len(), 6);
+    assert_eq!(monitors.len(), 7);
     for monitor in monitors {
         let namespaces = &monitor["spec"]["namespaceSelector"];
         assert_eq!(*namespaces, json!({"matchNames": ["bay", "1"]}));
