@@ -83,3 +83,39 @@ tests:
   healthStatus:
     status: Suspended
     message: "receipts/WorkerPool/shop-receipts: a new revision waits to be promoted"
+- inputPath: testdata/database-unprotected.yaml
+  healthStatus:
+    status: Healthy
+    message: "the primary accepts connections"
+- inputPath: testdata/database-restoring.yaml
+  healthStatus:
+    status: Progressing
+    message: "db/DatabaseTier/shop-db: the Restore 'noon' runs: the data is replaced"
+- inputPath: testdata/backup-running.yaml
+  healthStatus:
+    status: Progressing
+    message: "before-import/Backup/before-import: the backup is not complete yet"
+- inputPath: testdata/backup-complete.yaml
+  healthStatus:
+    status: Healthy
+    message: "the backup is complete"
+- inputPath: testdata/backup-expired.yaml
+  healthStatus:
+    status: Degraded
+    message: "before-import/Backup/before-import: the backup is older than `backup.keep`, and was removed from its store"
+- inputPath: testdata/restore-running.yaml
+  healthStatus:
+    status: Progressing
+    message: "noon/Restore/noon: the target can be reached"
+- inputPath: testdata/restore-succeeded.yaml
+  healthStatus:
+    status: Healthy
+    message: "the data is restored; replaced data stays on the volume until `confirmed` is true"
+- inputPath: testdata/restore-refused.yaml
+  healthStatus:
+    status: Degraded
+    message: "noon/Restore/noon: the database has no data from before the Restore 'night'"
+- inputPath: testdata/restore-failed.yaml
+  healthStatus:
+    status: Degraded
+    message: "noon/Restore/noon: the Job has failed"

@@ -40,6 +40,8 @@ nameReference:
   - {group: orlop.dev, kind: AppPlatform, path: spec/apis/routes/cdn/purge/secretName}
   - {group: orlop.dev, kind: AppPlatform, path: spec/brokers/imagePullSecrets/name}
   - {group: orlop.dev, kind: AppPlatform, path: spec/caches/imagePullSecrets/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/databases/backup/store/encryptionSecretName}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/databases/backup/store/s3/secretName}
   - {group: orlop.dev, kind: AppPlatform, path: spec/databases/external/secretName}
   - {group: orlop.dev, kind: AppPlatform, path: spec/databases/imagePullSecrets/name}
   - {group: orlop.dev, kind: AppPlatform, path: spec/edge/imagePullSecrets/name}
@@ -72,8 +74,12 @@ nameReference:
   - {group: orlop.dev, kind: AppService, path: spec/volumes/secret/name}
   - {group: orlop.dev, kind: BrokerTier, path: spec/imagePullSecrets/name}
   - {group: orlop.dev, kind: CacheTier, path: spec/imagePullSecrets/name}
+  - {group: orlop.dev, kind: DatabaseTier, path: spec/backup/store/encryptionSecretName}
+  - {group: orlop.dev, kind: DatabaseTier, path: spec/backup/store/s3/secretName}
   - {group: orlop.dev, kind: DatabaseTier, path: spec/external/secretName}
   - {group: orlop.dev, kind: DatabaseTier, path: spec/imagePullSecrets/name}
+  - {group: orlop.dev, kind: Restore, path: spec/from/store/encryptionSecretName}
+  - {group: orlop.dev, kind: Restore, path: spec/from/store/s3/secretName}
   - {group: orlop.dev, kind: WorkerPool, path: spec/env/secretKeyRef/name}
   - {group: orlop.dev, kind: WorkerPool, path: spec/envFrom/secretRef/name}
   - {group: orlop.dev, kind: WorkerPool, path: spec/imagePullSecrets/name}
