@@ -11,7 +11,8 @@ Exit codes:
   1  an error: a file, the network, the API server, a command that was refused
   2  the command line is wrong, or does not fit the state of the cluster
   3  a manifest is not valid
-  4  an application is not ready, was not ready in time, a revision is held back, or a run has failed
+  4  an application is not ready, was not ready in time, a revision is held back, or a run,
+     a backup or a restore has failed
 `plan` has its own exit codes.";
 
 const PLAN_HELP: &str = "\
@@ -93,6 +94,9 @@ pub(crate) enum Verb {
     /// Start a job of an application by hand, and list the runs
     #[command(subcommand)]
     Job(crate::job::Verb),
+    /// Show, back up and restore databases, move their primaries, and connect to them
+    #[command(subcommand, after_help = crate::db::HELP)]
+    Db(crate::db::Verb),
     /// Show queues and their messages, and put failed jobs back
     #[command(subcommand, after_help = QUEUE_HELP)]
     Queue(Queue),

@@ -43,6 +43,16 @@ pub(crate) enum Scope {
 
 impl Cluster {
     pub(crate) async fn connect(connection: &Connection) -> anyhow::Result<Self> {
+        Self::new(connection, Some(REQUEST_TIMEOUT)).await
+    }
+
+    /// A connection for forwarded sessions, which can be idle for hours. The caller must limit the
+    /// time of each request.
+    pub(crate) async fn connect_for_sessions(connection: &Connection) -> anyhow::Result<Self> {
+        Self::new(connection, None).await
+    }
+
+    async fn new(connection: &Connection, read_timeout: Option<Duration>) -> anyhow::Result<Self> {
         let options = KubeConfigOptions {
             context: connection.context.clone(),
             ..KubeConfigOptions::default()
@@ -59,7 +69,7 @@ impl Cluster {
             config.proxy_url = ProxyVariables::read().proxy_for(&config.cluster_url)?;
         }
         config.connect_timeout = Some(REQUEST_TIMEOUT);
-        config.read_timeout = Some(REQUEST_TIMEOUT);
+        config.read_timeout = read_timeout;
         let namespace = connection.namespace.clone();
         let namespace = namespace.unwrap_or_else(|| config.default_namespace.clone());
         let client = Client::try_from(config).context("failed to set up the connection")?;
@@ -101,7 +111,10 @@ impl Cluster {
                 Scope::Namespace => self.api(kind, &self.namespace),
                 Scope::All => Api::all_with(self.client(), &resource(kind)),
             };
-            objects.extend(list(kind, &api, &ListParams::default()).await?);
+            match list(kind, &api, &ListParams::default()).await {
+                Err(error) if error.downcast_ref().is_some_and(|it| lacks_kind(kind, it)) => (),
+                listed => objects.extend(listed?),
+            }
         }
         Ok(objects)
     }
@@ -168,6 +181,13 @@ fn resource(kind: &str) -> ApiResource {
     let plural = AnyObject::plural(kind).unwrap_or_default();
     let gvk = GroupVersionKind::gvk(orlop_crds::GROUP, orlop_crds::VERSION, kind);
     ApiResource::from_gvk_with_plural(&gvk, &plural)
+}
+
+/// Whether a list has failed because the installation is older than the kind. It has no definition of
+/// the kind then, and its roles do not allow the list.
+pub(crate) fn lacks_kind(kind: &str, error: &kube::Error) -> bool {
+    let is_refused = matches!(error, kube::Error::Api(status) if matches!(status.code, 403 | 404));
+    is_refused && AnyObject::TASKS.contains(&kind)
 }
 
 /// Whether another read fails as well: the object is gone, or the user may not read it.

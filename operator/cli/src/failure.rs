@@ -2,6 +2,8 @@
 
 use std::{fmt, process::ExitCode};
 
+use crate::terminal::printable;
+
 /// Why a verb failed. Scripts can rely on the exit code of each variant.
 #[derive(Debug)]
 pub enum Failure {
@@ -27,6 +29,11 @@ impl Failure {
             Self::Invalid(_) => 3,
             Self::NotReady(_) => 4,
         })
+    }
+
+    /// Prints an error that does not end the verb.
+    pub(crate) fn warn(error: &anyhow::Error) {
+        eprintln!("warning: {}", printable(&describe(error)));
     }
 }
 

@@ -2,7 +2,12 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, anyhow, ensure};
+use bytes::Bytes;
+use http::{header::HOST, request};
+use http_body_util::{BodyExt as _, Empty, Limited};
+use hyper::client::conn::http1;
+use hyper_util::rt::TokioIo;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::{Api, api::ListParams};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -12,13 +17,19 @@ use crate::cluster::Cluster;
 /// Longest wait for one step of the API server or of a pod. Both answer within a second unless they
 /// are overloaded.
 pub(crate) const STEP_TIMEOUT: Duration = Duration::from_secs(15);
+/// Largest answer over HTTP. A thousand queues need about half a megabyte.
+const ANSWER_MAX: usize = 8 << 20;
+
+/// Returns the pods with these labels.
+pub(crate) async fn pods(selector: &str, cluster: &Cluster) -> anyhow::Result<Vec<Pod>> {
+    let pods: Api<Pod> = Api::namespaced(cluster.client(), cluster.namespace());
+    let params = ListParams::default().labels(selector);
+    Ok(step("list the pods", pods.list(&params)).await?.items)
+}
 
 /// Returns the names of the ready pods with these labels.
 pub(crate) async fn ready_pods(selector: &str, cluster: &Cluster) -> anyhow::Result<Vec<String>> {
-    let pods: Api<Pod> = Api::namespaced(cluster.client(), cluster.namespace());
-    let params = ListParams::default().labels(selector);
-    let found = step("list the pods", pods.list(&params)).await?;
-    let ready = found.into_iter().filter(is_ready);
+    let ready = pods(selector, cluster).await?.into_iter().filter(is_ready);
     Ok(ready.filter_map(|pod| pod.metadata.name).collect())
 }
 
@@ -35,6 +46,27 @@ pub(crate) async fn connect(
     forwarder
         .take_stream(port)
         .with_context(|| format!("the API server forwards no connection to port {port}"))
+}
+
+/// Sends a request without a body, and returns the body of the answer. `what` completes "failed to".
+pub(crate) async fn http(
+    what: &str,
+    request: request::Builder,
+    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+) -> anyhow::Result<Bytes> {
+    let request = request.header(HOST, "localhost");
+    let request = request.body(Empty::<Bytes>::new())?;
+    let (mut sender, connection) = step(what, http1::handshake(TokioIo::new(stream))).await?;
+    let connection = tokio::spawn(connection);
+    let answer = step(what, async {
+        let (head, body) = sender.send_request(request).await?.into_parts();
+        ensure!(head.status.is_success(), "the pod answered {}", head.status);
+        let body = Limited::new(body, ANSWER_MAX).collect().await;
+        Ok(body.map_err(|error| anyhow!(error))?.to_bytes())
+    });
+    let answer = answer.await;
+    connection.abort();
+    answer
 }
 
 /// Returns the text of one key of a Secret.
@@ -64,7 +96,7 @@ pub(crate) async fn step<T, E: Into<anyhow::Error>>(
     }
 }
 
-fn is_ready(pod: &Pod) -> bool {
+pub(crate) fn is_ready(pod: &Pod) -> bool {
     let conditions = pod.status.as_ref().and_then(|it| it.conditions.as_ref());
     let mut conditions = conditions.into_iter().flatten();
     conditions.any(|condition| condition.type_ == "Ready" && condition.status == "True")

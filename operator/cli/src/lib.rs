@@ -4,7 +4,7 @@
 //! without a cluster. `plan` runs the same engine over the objects of a cluster. `apply`, `status`, `why`
 //! and `release` show what the operator reports. `queue` shows and moves messages of brokers.
 //! `cache` shows the nodes and the hot keys of caches, and asks for failovers. `job` starts jobs and
-//! lists their runs.
+//! lists their runs. `db` shows, backs up and restores databases, and connects to them.
 //!
 //! Results go to standard output, everything else to standard error. Scripts can rely on the exit codes:
 //! see [`Failure`].
@@ -13,6 +13,7 @@ mod apply;
 mod args;
 mod cache;
 mod cluster;
+mod db;
 mod encoding;
 mod failure;
 mod forward;
@@ -21,6 +22,7 @@ mod job;
 mod manifest;
 mod object;
 mod output;
+mod patroni;
 mod plan;
 mod proxy;
 mod queue;
@@ -28,6 +30,7 @@ mod release;
 mod render;
 mod report;
 mod status;
+mod target;
 mod terminal;
 mod why;
 mod yaml;
@@ -68,6 +71,7 @@ fn run(args: Args) -> Result<ExitCode, Failure> {
     let connection = &args.connection;
     match args.verb {
         Verb::Plan(plan) => return cluster::block_on(plan::run(&plan, connection)),
+        Verb::Db(verb) => return cluster::block_on(db::run(&verb, connection)),
         Verb::Init(init) => init::run(&init),
         Verb::Render(render) => render::run(&render, connection),
         Verb::Apply(apply) => cluster::block_on(apply::run(&apply, connection)),

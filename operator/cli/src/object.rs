@@ -5,7 +5,8 @@ use std::borrow::Cow;
 use anyhow::{Context as _, anyhow};
 use kube::api::DynamicObject;
 use orlop_crds::{
-    AppPlatform, AppService, BrokerTier, CacheTier, DatabaseTier, GROUP, VERSION, WorkerPool,
+    AppPlatform, AppService, Backup, BrokerTier, CacheTier, DatabaseTier, GROUP, Restore, VERSION,
+    WorkerPool,
 };
 use serde_json::Value;
 
@@ -26,6 +27,9 @@ macro_rules! kinds {
 
             /// Kinds that are released in revisions.
             pub(crate) const RELEASED: [&'static str; 2] = ["AppService", "WorkerPool"];
+
+            /// Kinds that run once, and are no part of an application.
+            pub(crate) const TASKS: [&'static str; 2] = ["Backup", "Restore"];
 
             /// `None` if this program does not know the kind.
             pub(crate) fn from_value(
@@ -75,7 +79,9 @@ kinds!(
     WorkerPool,
     DatabaseTier,
     CacheTier,
-    BrokerTier
+    BrokerTier,
+    Backup,
+    Restore
 );
 
 /// An object of the cluster.

@@ -7,6 +7,7 @@
 
 mod cache_nodes;
 mod changes;
+mod database;
 mod document;
 mod fields;
 mod forecast;

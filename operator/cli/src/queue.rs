@@ -6,10 +6,7 @@ mod list;
 mod management;
 mod message;
 
-use std::{
-    collections::BTreeMap,
-    io::{IsTerminal as _, Write as _},
-};
+use std::{collections::BTreeMap, io::IsTerminal as _};
 
 use anyhow::{Context as _, anyhow, bail};
 use orlop_contract::queue::dead;
@@ -149,7 +146,8 @@ async fn purge(args: &Purge, cluster: &Cluster) -> Result<(), Failure> {
             Some(text) => format!("messages with '{text}' from"),
             None => "messages from".to_owned(),
         };
-        if !is_confirmed(&format!("Delete {which} {queue}, which has {waiting}?"))? {
+        if !crate::terminal::is_confirmed(&format!("Delete {which} {queue}, which has {waiting}?"))?
+        {
             return Ok(session.close().await?);
         }
     }
@@ -171,14 +169,6 @@ async fn purge(args: &Purge, cluster: &Cluster) -> Result<(), Failure> {
         None => output::print(&format!("deleted {deleted} messages from {queue}\n"))?,
     }
     Ok(())
-}
-
-fn is_confirmed(question: &str) -> anyhow::Result<bool> {
-    eprint!("{question} [y/N] ");
-    std::io::stderr().flush()?;
-    let mut answer = String::new();
-    std::io::stdin().read_line(&mut answer)?;
-    Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
 }
 
 /// Passes matching messages to `handle`, at most `limit`, and returns all messages to the queue that

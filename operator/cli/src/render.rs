@@ -5,10 +5,7 @@ mod notes;
 use anyhow::{Context as _, anyhow};
 use jiff::Timestamp;
 use k8s_openapi::api::batch::v1::JobCondition;
-use orlop_crds::{
-    AppPlatform, AppService, BrokerTier, CacheTier, CommonStatus as _, DatabaseTier, Reason,
-    WorkerPool,
-};
+use orlop_crds::{CommonStatus as _, Reason};
 use orlop_plan::{Images, Kind, Object, Observed, Reconcile, Reconciler, Settings, Write};
 use serde_json::Value;
 
@@ -16,7 +13,7 @@ use crate::{
     Failure,
     args::{Connection, Render},
     manifest::{self, Other, When},
-    output,
+    output, patroni,
 };
 
 /// UID of the declared object. The cluster assigns another one.
@@ -85,6 +82,8 @@ fn render(
         Object::DatabaseTier(it) => first_writes(it.as_ref(), namespace, settings),
         Object::CacheTier(it) => first_writes(it.as_ref(), namespace, settings),
         Object::BrokerTier(it) => first_writes(it.as_ref(), namespace, settings),
+        Object::Backup(it) => first_writes(it.as_ref(), namespace, settings),
+        Object::Restore(it) => first_writes(it.as_ref(), namespace, settings),
         _ => Ok(Vec::new()),
     };
     let mut objects = Vec::new();
@@ -101,14 +100,14 @@ fn render(
 }
 
 /// A declared object that can be planned again with the status that its last plan recorded.
-pub(crate) trait Planned: Reconcile + Clone {
+pub(crate) trait Planned: Reconcile + Clone + Into<Object> {
     fn record(&mut self, status: Self::Status);
     fn metadata_mut(&mut self) -> &mut kube::api::ObjectMeta;
 }
 
 macro_rules! planned {
     ($($kind:ident),*) => {$(
-        impl Planned for $kind {
+        impl Planned for orlop_crds::$kind {
             fn record(&mut self, status: Self::Status) {
                 self.status = Some(status);
             }
@@ -119,14 +118,7 @@ macro_rules! planned {
         }
     )*};
 }
-planned!(
-    AppPlatform,
-    AppService,
-    BrokerTier,
-    CacheTier,
-    DatabaseTier,
-    WorkerPool
-);
+orlop_crds::for_each_kind!(planned);
 
 /// Returns the object with the metadata that the API server adds.
 fn in_cluster<K: Planned>(declared: &K, namespace: &str) -> K {
@@ -139,8 +131,8 @@ fn in_cluster<K: Planned>(declared: &K, namespace: &str) -> K {
 }
 
 /// Returns the objects of the first pass that writes, in a namespace that contains all referenced
-/// objects of Orlop and nothing else but its `values`. Jobs count as succeeded, so that the objects
-/// after them are included.
+/// objects of Orlop and nothing else but its `values`. Jobs count as succeeded, and a database has
+/// its primary, so that the objects after them are included.
 pub(crate) fn first_writes<K: Planned>(
     declared: &K,
     namespace: &Namespace<'_>,
@@ -153,6 +145,9 @@ pub(crate) fn first_writes<K: Planned>(
         ready: references.into_iter().collect(),
         ..Observed::default()
     };
+    if let Object::DatabaseTier(database) = declared.clone().into() {
+        observed.children.extend(patroni::first_election(&database));
+    }
     for values in namespace.values.iter().cloned() {
         match values {
             Object::ConfigMap(it) => observed.config_maps.push(*it),

@@ -1,15 +1,20 @@
 //! The status of an object in the form that all kinds share.
 
+use std::time::Duration;
+
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, ObjectMeta};
 use orlop_crds::{
-    AppPlatform, AppService, BrokerTier, CacheTier, ConditionType, DatabaseTier, Reason,
-    WorkerPool,
+    AppPlatform, AppService, Backup, BrokerTier, CacheTier, ConditionType, DatabaseTier, Reason,
+    Restore, WorkerPool,
     release::{Hold, Promote, PromoteMode, ReleaseRecord, ReleaseStatus},
 };
 use orlop_plan::labels;
 use serde::Deserialize;
 use serde_json::Value;
+
+/// Time for a stalled object to recover by another change, such as a Secret that is applied next.
+pub(crate) const STALL_LIMIT: Duration = Duration::from_secs(15);
 
 /// Status of one object as the operator reported it last.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,8 +33,9 @@ pub(crate) struct Report {
     pub(crate) message: String,
     /// Root cause as fields. `None` if the operator is older than the field.
     pub(crate) cause: Option<Cause>,
-    /// Message if the number of replicas does not follow the load. The object can be ready.
-    scaling_problem: Option<String>,
+    /// Message if the number of replicas does not follow the load, or if the backups do not work. The
+    /// object can be ready.
+    side_problem: Option<String>,
     /// Time of the last change of `ready`. `None` if the operator has not processed the spec yet.
     pub(crate) since: Option<Timestamp>,
     /// Ready of all components, replicas or nodes: `2/3`.
@@ -177,6 +183,22 @@ macro_rules! from_tier {
 }
 from_tier!(BrokerTier, CacheTier, DatabaseTier);
 
+/// Reads the status of tasks. Their summary is their database.
+macro_rules! from_task {
+    ($($kind:ident),*) => {$(
+        impl From<&$kind> for Report {
+            fn from(object: &$kind) -> Self {
+                let status = object.status.clone().unwrap_or_default();
+                Self {
+                    summary: object.spec.database.clone(),
+                    ..Self::new(stringify!($kind), &object.metadata, &status.conditions)
+                }
+            }
+        }
+    )*};
+}
+from_task!(Backup, Restore);
+
 impl Report {
     fn new(kind: &'static str, metadata: &ObjectMeta, conditions: &[Condition]) -> Self {
         // A condition of an older spec does not describe the present one.
@@ -187,6 +209,10 @@ impl Report {
                 .filter(|condition| condition.observed_generation >= metadata.generation)
         };
         let ready = current(ConditionType::Ready);
+        let failing = |kind| current(kind).filter(|condition| condition.status == "False");
+        // A new database only waits for its first backup.
+        let unprotected = failing(ConditionType::DataProtected)
+            .filter(|it| !known_reason(&it.reason).is_some_and(Reason::is_transient));
         Self {
             kind,
             name: metadata.name.clone().unwrap_or_default(),
@@ -213,9 +239,9 @@ impl Report {
                 |ready| ready.message.clone(),
             ),
             cause: None,
-            scaling_problem: current(ConditionType::ScalingActive)
-                .filter(|scaling| scaling.status == "False")
-                .map(|scaling| scaling.message.clone()),
+            side_problem: failing(ConditionType::ScalingActive)
+                .or(unprotected)
+                .map(|condition| condition.message.clone()),
             since: ready.map(|ready| ready.last_transition_time.0),
             summary: String::new(),
             endpoint: String::new(),
@@ -228,10 +254,16 @@ impl Report {
     pub(crate) fn warnings(&self) -> impl Iterator<Item = &str> {
         let ready = self.components.iter().filter(|component| component.ready);
         let of_components = ready.filter_map(|component| component.message.as_deref());
-        self.scaling_problem
+        self.side_problem
             .as_deref()
             .into_iter()
             .chain(of_components)
+    }
+
+    /// Whether it is a Restore that has ended without success. No change can make it ready.
+    pub(crate) fn has_failed(&self) -> bool {
+        let reasons = [Reason::RestoreRefused, Reason::RestoreFailed].map(Some);
+        self.kind == "Restore" && reasons.contains(&self.known_reason())
     }
 
     pub(crate) fn title(&self) -> String {

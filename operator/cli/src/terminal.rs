@@ -1,6 +1,6 @@
 //! Output for people: tables, colours, and safe text.
 
-use std::io::IsTerminal;
+use std::io::{IsTerminal, Write as _};
 
 /// Whether the output has colours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,6 +43,15 @@ impl Cell {
 
     pub(crate) fn plain(text: impl AsRef<str>) -> Self {
         Self::new(text, Level::Plain)
+    }
+
+    pub(crate) fn optional(value: Option<impl ToString>) -> Self {
+        Self::plain(value.map_or_else(|| "-".to_owned(), |value| value.to_string()))
+    }
+
+    pub(crate) fn readiness(is_ready: bool, is_stalled: bool) -> Self {
+        let text = if is_ready { "True" } else { "False" };
+        Self::new(text, Level::of(is_ready, is_stalled))
     }
 }
 
@@ -96,6 +105,15 @@ impl Style {
         }
         out
     }
+}
+
+/// Asks on standard error, and reads the answer.
+pub(crate) fn is_confirmed(question: &str) -> anyhow::Result<bool> {
+    eprint!("{question} [y/N] ");
+    std::io::stderr().flush()?;
+    let mut answer = String::new();
+    std::io::stdin().read_line(&mut answer)?;
+    Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
 }
 
 /// Returns a text on one line, with an escape sequence for each character that could control a

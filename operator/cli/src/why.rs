@@ -16,7 +16,7 @@ use crate::{
     args::{Connection, Why},
     cluster::{Cluster, Scope},
     manifest::Source,
-    object::StoredObject,
+    object::{AnyObject, StoredObject},
     output,
     report::{Cause, Report},
     terminal::{Level, Style, printable},
@@ -115,8 +115,11 @@ fn explain(
     if let Some(location) = sources.iter().find_map(find) {
         add("place", &location);
     }
-    add("users", &explanation.users.to_string());
-    add("undo", &explanation.undo.to_string());
+    // A task has no users and no earlier spec.
+    if !AnyObject::TASKS.contains(&report.kind) {
+        add("users", &explanation.users.to_string());
+        add("undo", &explanation.undo.to_string());
+    }
     lines.join("\n")
 }
 

@@ -15,15 +15,13 @@ use crate::{
     manifest::Source,
     object::StoredObject,
     output,
-    report::{Report, known_reason},
+    report::{Report, STALL_LIMIT, known_reason},
     terminal::{Level, Style},
     why,
 };
 
 /// Pause between two reads of the status.
 const REFRESH: Duration = Duration::from_millis(500);
-/// Time for a stalled object to recover by another change, such as a Secret that is applied next.
-const STALL_LIMIT: Duration = Duration::from_secs(15);
 
 /// # Errors
 /// The explanation of `orlop why`, if waiting longer does not help or the time is over.
@@ -52,7 +50,7 @@ pub(super) async fn run(
 
 enum Outcome {
     Ready,
-    /// An object stays stalled.
+    /// An object stays stalled, or has failed for good.
     Stalled(Vec<StoredObject>),
     /// Only releases are not ready. A user must promote or continue them.
     NeedsDecision(Vec<StoredObject>),
@@ -80,6 +78,9 @@ async fn wait(
         progress.show(&reports)?;
         if reports.iter().all(|report| report.ready) {
             return Ok(Outcome::Ready);
+        }
+        if reports.iter().any(Report::has_failed) {
+            return Ok(Outcome::Stalled(objects));
         }
         if needs_decision(&reports) && !promotes_itself(cluster, &reports).await? {
             return Ok(Outcome::NeedsDecision(objects));

@@ -2,21 +2,15 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::Context as _;
-use kube::api::{Patch, PatchParams};
 use orlop_crds::cache_tier::{CacheNode, ZoneMajority};
 use orlop_plan::cache::{
     FAILOVER_ANNOTATION,
     placement::{self, ShardZones},
 };
 use serde::Serialize;
-use serde_json::{Value, json};
 
-use super::{
-    Items,
-    target::{self, CacheTarget, KIND},
-};
-use crate::{Failure, apply::FIELD_MANAGER, args, cluster::Cluster, output, terminal::printable};
+use super::{Items, target::CacheTarget};
+use crate::{Failure, args, cluster::Cluster, output, terminal::printable};
 
 /// A change of the primary of a shard.
 #[derive(Clone, Debug, Serialize)]
@@ -30,7 +24,7 @@ struct Failover {
 }
 
 pub(super) async fn run(args: &args::Failover, cluster: &Cluster) -> Result<(), Failure> {
-    let cache = target::find(args.view.name.as_deref(), cluster).await?;
+    let cache = CacheTarget::find(args.view.name.as_deref(), cluster).await?;
     let replica = choose(args, &cache).map_err(Failure::Unfit)?;
     let primary = primary_of(replica.shard, &cache).map_err(Failure::Unfit)?;
     let failover = Failover::new(primary, replica);
@@ -43,7 +37,7 @@ pub(super) async fn run(args: &args::Failover, cluster: &Cluster) -> Result<(), 
 }
 
 pub(super) async fn rebalance(args: &args::Rebalance, cluster: &Cluster) -> Result<(), Failure> {
-    let mut cache = target::find(args.view.name.as_deref(), cluster).await?;
+    let mut cache = CacheTarget::find(args.view.name.as_deref(), cluster).await?;
     if !is_settled(&cache) {
         return Err(not_ready(&cache));
     }
@@ -142,8 +136,9 @@ async fn execute(
     cluster: &Cluster,
 ) -> Result<CacheTarget, Failure> {
     let request = request(failover, &cache).map_err(Failure::Unfit)?;
-    let metadata = json!({"annotations": {FAILOVER_ANNOTATION: request}});
-    patch(&cache, metadata, cluster).await?;
+    cache
+        .request(FAILOVER_ANNOTATION, &request, cluster)
+        .await?;
     let deadline = Instant::now() + timeout;
     loop {
         cache = cache.next(cluster).await?;
@@ -158,15 +153,9 @@ async fn execute(
             _ => (),
         }
     }
-    // Nobody expects the failover any more.
-    let annotations = cache.metadata.annotations.as_ref();
-    if annotations.and_then(|all| all.get(FAILOVER_ANNOTATION)) == Some(&request) {
-        let metadata = json!({
-            "resourceVersion": cache.metadata.resource_version,
-            "annotations": {FAILOVER_ANNOTATION: null},
-        });
-        patch(&cache, metadata, cluster).await?;
-    }
+    cache
+        .withdraw(FAILOVER_ANNOTATION, &request, cluster)
+        .await?;
     Err(Failure::NotReady(format!(
         "{} has not become the primary in time, and the request is withdrawn: `orlop cache \
          topology {}` shows the nodes",
@@ -199,19 +188,6 @@ fn request(failover: &Failover, cache: &CacheTarget) -> Result<String, String> {
         }
     }
     Ok(format!("{}@{epoch}", pod(&failover.to)))
-}
-
-async fn patch(cache: &CacheTarget, metadata: Value, cluster: &Cluster) -> anyhow::Result<()> {
-    let params = PatchParams {
-        field_manager: Some(FIELD_MANAGER.to_owned()),
-        ..PatchParams::default()
-    };
-    let patch = Patch::Merge(json!({"metadata": metadata}));
-    let api = cluster.api(KIND, cluster.namespace());
-    let patched = api.patch(cache.name(), &params, &patch).await;
-    let title = cache.title();
-    patched.with_context(|| format!("failed to change {FAILOVER_ANNOTATION} of {title}"))?;
-    Ok(())
 }
 
 fn primary_of(shard: i32, cache: &CacheTarget) -> Result<&CacheNode, String> {

@@ -9,10 +9,7 @@ use orlop_plan::cache::proxy_selector;
 use redis::{AsyncConnectionConfig, RedisConnectionInfo, aio::MultiplexedConnection};
 use serde::Serialize;
 
-use super::{
-    Items,
-    target::{self, CacheTarget},
-};
+use super::{Items, target::CacheTarget};
 use crate::{
     Failure,
     args::HotKeys,
@@ -30,7 +27,7 @@ struct HotKey {
 }
 
 pub(super) async fn run(args: &HotKeys, cluster: &Cluster) -> Result<(), Failure> {
-    let cache = target::find(args.view.name.as_deref(), cluster).await?;
+    let cache = CacheTarget::find(args.view.name.as_deref(), cluster).await?;
     let pods = proxies(&cache, cluster).await?;
     let binding = BindingReference::of(cache.name()).name;
     let login = RedisConnectionInfo::default()

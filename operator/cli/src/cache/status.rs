@@ -5,10 +5,7 @@ use std::collections::BTreeMap;
 use orlop_crds::cache_tier::{CacheNode, CacheRole};
 use serde::Serialize;
 
-use super::{
-    Items,
-    target::{self, CacheTarget},
-};
+use super::{Items, target::CacheTarget};
 use crate::{
     Failure,
     args::{CacheView, Topology},
@@ -18,7 +15,7 @@ use crate::{
 };
 
 pub(super) async fn list(args: &CacheView, cluster: &Cluster) -> Result<(), Failure> {
-    let caches = target::matching(args.name.as_deref(), cluster).await?;
+    let caches = CacheTarget::matching(args.name.as_deref(), cluster).await?;
     if let Some(format) = args.output {
         let items: Vec<_> = caches.iter().map(Summary::new).collect();
         return Ok(output::print_value(&Items { items: &items }, format)?);
@@ -40,7 +37,7 @@ pub(super) async fn list(args: &CacheView, cluster: &Cluster) -> Result<(), Fail
 }
 
 pub(super) async fn topology(args: &Topology, cluster: &Cluster) -> Result<(), Failure> {
-    let mut cache = target::find(args.view.name.as_deref(), cluster).await?;
+    let mut cache = CacheTarget::find(args.view.name.as_deref(), cluster).await?;
     if let Some(format) = args.view.output {
         let items = &cache.status.nodes;
         return Ok(output::print_value(&Items { items }, format)?);
@@ -138,11 +135,11 @@ fn summary_row(cache: &CacheTarget) -> Vec<Cell> {
         .collect();
     vec![
         Cell::plain(summary.name),
-        readiness(summary.ready, cache.report.stalled),
+        Cell::readiness(summary.ready, cache.report.stalled),
         Cell::plain(format!("{}/{}", summary.ready_nodes, summary.nodes)),
         summary.shards.cell(),
         summary.replicas_per_shard.cell(),
-        optional(summary.memory),
+        Cell::optional(summary.memory),
         Cell::plain(summary.proxy_replicas.to_string()),
         Cell::plain(zones.join(",")),
     ]
@@ -156,21 +153,12 @@ fn node_row(node: &CacheNode) -> Vec<Cell> {
     vec![
         Cell::plain(node.shard.to_string()),
         Cell::plain(&node.name),
-        optional(role),
-        optional(node.zone.as_ref()),
-        optional(node.slots),
-        optional(node.epoch),
-        readiness(node.ready, false),
+        Cell::optional(role),
+        Cell::optional(node.zone.as_ref()),
+        Cell::optional(node.slots),
+        Cell::optional(node.epoch),
+        Cell::readiness(node.ready, false),
     ]
-}
-
-fn readiness(is_ready: bool, is_stalled: bool) -> Cell {
-    let text = if is_ready { "True" } else { "False" };
-    Cell::new(text, Level::of(is_ready, is_stalled))
-}
-
-fn optional(value: Option<impl ToString>) -> Cell {
-    Cell::plain(value.map_or_else(|| "-".to_owned(), |value| value.to_string()))
 }
 
 /// A line with the reason why the cache is not ready.

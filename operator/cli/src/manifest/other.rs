@@ -40,12 +40,16 @@ pub(crate) fn is_other(value: &Value) -> bool {
     };
     let (version, kind) = (version.to_lowercase(), kind.to_lowercase());
     let group = version.split('/').next().unwrap_or_default();
-    let mut kinds = AnyObject::KINDS.iter();
-    let is_own_kind = kinds.any(|own| distance(&own.to_lowercase(), &kind) <= 2);
-    // Other projects have a WorkerPool too, in groups that look nothing like Orlop's.
+    let resembles = |kinds: &[&str]| {
+        let mut kinds = kinds.iter();
+        kinds.any(|own| distance(&own.to_lowercase(), &kind) <= 2)
+    };
+    let is_own_kind = resembles(AnyObject::KINDS);
+    // Other projects have a WorkerPool too, in groups that look nothing like Orlop's. A Backup or a
+    // Restore is too common to be a sign of Orlop.
     let is_typo = match distance(group, GROUP) {
         0 | 1 => true,
-        2..=4 => is_own_kind,
+        2..=4 => is_own_kind && !resembles(&AnyObject::TASKS),
         _ => is_own_kind && !group.contains('.'),
     };
     !is_typo && !group.starts_with("orlop")

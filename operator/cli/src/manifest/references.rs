@@ -8,10 +8,11 @@ use serde_json::Value;
 use super::{Manifest, Other};
 
 /// Ends of the paths of the fields that name a ConfigMap or a Secret.
-const REFERENCES: [(&str, &str); 8] = [
+const REFERENCES: [(&str, &str); 9] = [
     ("ConfigMap", "/configMap/name"),
     ("ConfigMap", "/configMapKeyRef/name"),
     ("ConfigMap", "/configMapRef/name"),
+    ("Secret", "/encryptionSecretName"),
     ("Secret", "/imagePullSecrets/name"),
     ("Secret", "/secret/name"),
     ("Secret", "/secretKeyRef/name"),

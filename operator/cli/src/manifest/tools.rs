@@ -69,12 +69,19 @@ fn a_typo_in_a_kind_or_the_group_of_orlop_is_a_mistake() {
         ("orlp.io/v1alpha1", "appplatform"),
         ("v1alpha1", "AppService"),
         ("apps/v1", "WorkerPool"),
+        ("v1alpha1", "Restore"),
         ("v1", "Secret."),
     ] {
         let mistakes = mistakes(&object(version, kind, "{name: a}"));
         assert!(mistakes.contains(": must "), "{version} {kind}: {mistakes}");
     }
-    for (version, kind) in [("v1", "Service"), ("workers.example.org/v1", "WorkerPool")] {
+    for (version, kind) in [
+        ("v1", "Service"),
+        ("workers.example.org/v1", "WorkerPool"),
+        ("velero.io/v1", "Restore"),
+        ("postgresql.cnpg.io/v1", "Backup"),
+        ("orbit.dev/v1", "Backup"),
+    ] {
         let manifests = read(&object(version, kind, "{name: a}")).unwrap();
         assert_eq!(manifests.others.len(), 1);
     }

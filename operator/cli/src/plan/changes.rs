@@ -11,10 +11,12 @@ use orlop_plan::{Kind, Object, ObjectName, labels, owners, revision_fields};
 use serde_json::{Map, Value, json};
 
 use super::{
+    database::{self, NodeChanges},
     document::{Change, Check, Component, Data, Gate, ObjectWrites, Operation, Release, Replicas},
     fields,
     forecast::{self, Forecasts, Progress},
     namespace::{self, Namespace, label},
+    read::UNREAD,
 };
 use crate::manifest::LAST_APPLIED;
 
@@ -200,6 +202,7 @@ impl Comparison<'_> {
             replicas: self.replicas().filter(|_| is_changed),
             release: release.flatten(),
             data: self.data(),
+            notes: if is_changed { self.notes() } else { Vec::new() },
             warnings: self.warnings(!is_changed && !writes.is_empty()),
             foreign_fields: BTreeMap::new(),
             writes,
@@ -245,7 +248,7 @@ impl Comparison<'_> {
         .contains(&revision)
         {
             Change::Released
-        } else if self.restarts() {
+        } else if self.restarted().next().is_some() {
             Change::Restarted
         } else if is_autoscaled || self.replicas().is_some() {
             Change::Scaled
@@ -274,15 +277,25 @@ impl Comparison<'_> {
         objects.collect()
     }
 
-    /// Whether a workload with pods gets another pod template.
-    fn restarts(&self) -> bool {
-        self.before.0.iter().any(|(name, live)| {
-            let template = |state: &State<'_>| pod_template(state.0.get(name)?).cloned();
+    /// The workloads with pods that get another pod template.
+    fn restarted(&self) -> impl Iterator<Item = &Object> {
+        self.before.0.values().copied().filter(|live| {
+            let name = live.name();
+            let template = |state: &State<'_>| pod_template(state.0.get(&name)?).cloned();
             let templates = template(&self.after).zip(template(&self.otherwise));
             namespace::replicas(live) > Some(0)
-                && self.forecasts.with.writes.contains_key(name)
+                && self.forecasts.with.writes.contains_key(&name)
                 && templates.is_some_and(|(new, old)| new != old)
         })
+    }
+
+    fn notes(&self) -> Vec<String> {
+        let nodes = NodeChanges {
+            restart: self.restarted().any(|it| it.kind() == Kind::StatefulSet),
+            switch_over: self.progress().is_some_and(|it| it.has_switched_over),
+        };
+        let (before, after) = (self.before.object(), self.after.object());
+        database::notes(before, after, nodes, self.observed)
     }
 
     fn replicas(&self) -> Option<Replicas> {
@@ -370,7 +383,10 @@ impl Comparison<'_> {
     }
 
     fn writes(&self) -> Vec<ObjectWrites> {
-        let writes = self.forecasts.with.writes.values();
+        let Forecasts { with, without } = self.forecasts;
+        // The forecast without the apply creates the unread objects that exist already.
+        let exists = |it: &ObjectName| UNREAD.contains(&it.kind) && without.writes.contains_key(it);
+        let writes = with.writes.values().filter(|(it, _)| !exists(&it.name()));
         let own = writes.filter(|(object, _)| Id::of(object).as_ref() == Some(self.id));
         let writes = own.map(|(object, operations)| {
             // The name of a check's Job depends on the time of the release.

@@ -69,6 +69,8 @@ pub(super) struct Component {
     pub(super) release: Option<Release>,
     pub(super) data: Data,
     pub(super) writes: Vec<ObjectWrites>,
+    /// Effects on the clients and on the data of a database.
+    pub(super) notes: Vec<String>,
     pub(super) warnings: Vec<String>,
     /// Paths that the manifest omits and that stay, by the tool that has applied them.
     pub(super) foreign_fields: BTreeMap<String, Vec<String>>,
@@ -195,8 +197,8 @@ impl Document {
 }
 
 impl Component {
-    /// What must be equal when a saved plan is applied. Writes and warnings are no part of it: they
-    /// change while the operator ends earlier work.
+    /// What must be equal when a saved plan is applied. Writes, notes and warnings are no part of it:
+    /// they change while the operator ends earlier work.
     pub(super) fn effect(&self) -> Value {
         let Self {
             namespace,
@@ -208,6 +210,7 @@ impl Component {
             release,
             data,
             writes: _,
+            notes: _,
             warnings: _,
             foreign_fields: _,
         } = self;

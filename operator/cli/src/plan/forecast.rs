@@ -1,6 +1,7 @@
 //! Makes the operator's passes over a copy of a namespace until nothing changes any more.
 //!
-//! Pods start, Jobs and checks succeed, gates are passed, slots move, and waits take no time.
+//! Pods start, Jobs and checks succeed, gates are passed, slots move, primaries switch over, and
+//! waits take no time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +20,7 @@ use orlop_plan::{
 };
 
 use super::{
-    cache_nodes,
+    cache_nodes, database,
     document::Operation,
     namespace::{self, Namespace},
 };
@@ -63,6 +64,8 @@ pub(super) struct Progress {
     pub(super) phases: Vec<(String, ReleasePhase)>,
     /// Objects that the last pass did not find by name.
     pub(super) missing: Vec<ObjectName>,
+    /// Whether the primary of a database has switched over.
+    pub(super) has_switched_over: bool,
     /// Each object has its own time, so that its result does not depend on the waits of others.
     waited_until: Option<Timestamp>,
 }
@@ -181,6 +184,10 @@ impl Forecast {
             let Some(object) = self.namespace.objects.get(name).cloned() else {
                 return Ok(has_changed);
             };
+            if let Object::DatabaseTier(it) = &object {
+                let is_switchover = database::run_nodes(it, &mut self.namespace);
+                self.progress_of(name).has_switched_over |= is_switchover;
+            }
             let pass = pass(self, &object).with_context(|| format!("failed to plan {name}"))?;
             has_changed |= pass.has_changed;
             if pass.has_changed {
@@ -264,6 +271,9 @@ impl Forecast {
         let mut observed = self.namespace.observe(K::CHILDREN, owner);
         for child in &mut observed.children {
             assume_ready(child, now);
+        }
+        if name.kind == Kind::DatabaseTier {
+            observed.restores = database::ended_restores(&name.name, &self.namespace);
         }
         let mut unwatched = reconciler.unwatched(&observed);
         let objects = &self.namespace.objects;

@@ -202,18 +202,23 @@ fn deletes_claim(object: &Object, claim: &ObjectName) -> bool {
 }
 
 /// One scheduled pod that stands for all pods of a workload. It is not ready, so that a cache updates
-/// all its nodes without an answer from them.
+/// all its nodes without an answer from them. Only those of a database are, because its Services and
+/// the removal of its standbys depend on that.
 fn pod(workload: &Object) -> Option<Pod> {
     let template = match workload {
         Object::Deployment(it) => &it.spec.as_ref()?.template,
         Object::StatefulSet(it) => &it.spec.as_ref()?.template,
         _ => return None,
     };
-    let scheduled = PodCondition {
-        type_: "PodScheduled".to_owned(),
+    let is_ready = label(workload, labels::OWNER_KIND) == Some(Kind::DatabaseTier.as_str());
+    let conditions = ["PodScheduled"]
+        .into_iter()
+        .chain(is_ready.then_some("Ready"));
+    let conditions = conditions.map(|kind| PodCondition {
+        type_: kind.to_owned(),
         status: "True".to_owned(),
         ..PodCondition::default()
-    };
+    });
     (replicas(workload)? > 0).then(|| Pod {
         metadata: ObjectMeta {
             name: Some(format!("{}-0", workload.name().name)),
@@ -221,7 +226,7 @@ fn pod(workload: &Object) -> Option<Pod> {
         },
         spec: None,
         status: Some(PodStatus {
-            conditions: Some(vec![scheduled]),
+            conditions: Some(conditions.collect()),
             ..PodStatus::default()
         }),
     })

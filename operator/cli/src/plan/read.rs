@@ -14,11 +14,14 @@ use orlop_plan::{Images, Kind, Object, ObjectName, Settings, labels};
 use super::namespace::Namespace;
 use crate::{
     args::{CLUSTER_DOMAIN, REGISTRY},
-    cluster::{Cluster, LIST_LIMIT},
+    cluster::{Cluster, LIST_LIMIT, lacks_kind},
 };
 
 /// Name of the operator in the labels of the chart.
 const OPERATOR: &str = "orlop-operator";
+/// Kinds that a plan never reads, because the roles `view` and `edit` allow no access to the first
+/// two. The operator owns such objects only for Patroni, and they follow from the name of the database.
+pub(super) const UNREAD: [Kind; 3] = [Kind::Role, Kind::RoleBinding, Kind::ServiceAccount];
 
 /// Reads the objects of Orlop, the objects that the operator has created, and the quotas. Secrets
 /// are read only by name.
@@ -27,11 +30,14 @@ pub(super) async fn namespace(cluster: &Cluster, name: &str) -> anyhow::Result<N
     let all = ListParams::default().limit(LIST_LIMIT);
     let selector = format!("{}={}", labels::MANAGED_BY, labels::ORLOP);
     let created = all.clone().labels(&selector);
-    for kind in Kind::ALL.iter().filter(|kind| **kind != Kind::Secret) {
+    let is_listed = |kind: &&Kind| **kind != Kind::Secret && !UNREAD.contains(kind);
+    for kind in Kind::ALL.iter().filter(is_listed) {
         let failed = || format!("failed to list {} in {name}", kind.api_resource().plural);
         let parameters = if kind.is_own() { &all } else { &created };
-        let list = api(cluster, *kind, name).list(parameters).await;
-        let list = list.with_context(failed)?;
+        let list = match api(cluster, *kind, name).list(parameters).await {
+            Err(error) if lacks_kind(kind.as_str(), &error) => continue,
+            list => list.with_context(failed)?,
+        };
         let rest = list.metadata.continue_.unwrap_or_default();
         ensure!(rest.is_empty(), "{}: more than {LIST_LIMIT}", failed());
         for object in list.items {
@@ -52,7 +58,7 @@ pub(super) async fn requested(
     names: impl Iterator<Item = &ObjectName>,
 ) -> anyhow::Result<bool> {
     let known = namespace.objects.len();
-    for name in names {
+    for name in names.filter(|name| !UNREAD.contains(&name.kind)) {
         if namespace.objects.contains_key(name) || !namespace.looked_up.insert(name.clone()) {
             continue;
         }

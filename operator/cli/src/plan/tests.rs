@@ -1,5 +1,7 @@
 //! Each kind of change, planned over a namespace that an earlier forecast has filled.
 
+mod database;
+
 use orlop_crds::release::{CheckTime, ReleasePhase};
 use orlop_plan::{ObjectName, labels};
 

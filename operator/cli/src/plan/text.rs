@@ -55,7 +55,14 @@ fn changes(document: &Document) -> String {
     } else {
         "No volume is destroyed."
     };
-    format!("Plan: {components}.{} {data}", others.unwrap_or_default())
+    let is_restore = |it: &Component| it.kind == "Restore" && it.change == Change::Created;
+    let restores = if document.components.iter().any(is_restore) {
+        " A DATABASE IS RESTORED."
+    } else {
+        ""
+    };
+    let others = others.unwrap_or_default();
+    format!("Plan: {components}.{others} {data}{restores}")
 }
 
 /// `1 released, 2 unchanged`. `None` without changes.
@@ -107,6 +114,7 @@ fn facts(component: &Component) -> Vec<Fact> {
     if let Some(Replicas { from, to }) = component.replicas {
         facts.push(("replicas", format!("{from} -> {to}")));
     }
+    facts.extend(component.notes.iter().map(|it| ("note", it.clone())));
     let claim = |name: &String| format!("PersistentVolumeClaim/{name}");
     let data = &component.data;
     facts.extend(data.destroyed.iter().map(|it| ("DESTROYED", claim(it))));

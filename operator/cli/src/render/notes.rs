@@ -6,7 +6,7 @@ use orlop_plan::labels;
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use crate::{manifest::Other, terminal::printable};
+use crate::{manifest::Other, object::AnyObject, terminal::printable};
 
 pub(super) fn print(objects: &[Value], others: &[Other]) {
     for other in others {
@@ -27,7 +27,8 @@ fn releases_with_a_pause(objects: &[Value]) -> impl Iterator<Item = String> {
             return None;
         }
         let labels = &deployment["metadata"]["labels"];
-        let kind = labels[labels::OWNER_KIND].as_str()?;
+        let kind = labels[labels::OWNER_KIND].as_str();
+        let kind = kind.filter(|kind| AnyObject::RELEASED.contains(kind))?;
         let name = labels[labels::OWNER_NAME].as_str()?;
         let mut volumes = spec["template"]["spec"]["volumes"].as_array()?.iter();
         let claim = volumes.find_map(|volume| {

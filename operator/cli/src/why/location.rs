@@ -4,7 +4,10 @@ use orlop_crds::Reason;
 use serde_json::Value;
 
 use super::Problem;
-use crate::{manifest::Source, report::Report};
+use crate::{
+    manifest::{Source, is_other},
+    report::Report,
+};
 
 /// Returns file, line and field. `None` if the file does not contain the object.
 pub(super) fn find(source: &Source, report: &Report, problem: &Problem) -> Option<String> {
@@ -12,6 +15,7 @@ pub(super) fn find(source: &Source, report: &Report, problem: &Problem) -> Optio
         .documents
         .iter()
         .map(|document| (document, document.to_value()))
+        .filter(|(_, value)| !is_other(value))
         .filter(|(_, value)| {
             value["kind"] == report.kind && value["metadata"]["name"] == report.name.as_str()
         })
@@ -97,6 +101,8 @@ fn field(declared: &Value, reason: Option<Reason>) -> String {
         Some(Reason::MemoryFull) => of_engine(".memory"),
         Some(Reason::TooFewZones | Reason::ResizeBlocked) => of_engine(".shards"),
         Some(Reason::ProbeFailing) => ".probes".to_owned(),
+        Some(Reason::RestoreRefused) if declared.get("to").is_some() => ".to".to_owned(),
+        Some(Reason::DependencyMissing) if declared.get("database").is_some() => String::new(),
         Some(Reason::DependencyMissing | Reason::BindingMissing) => ".uses".to_owned(),
         Some(Reason::QueueMissing) => ".source.rabbitmq.queue".to_owned(),
         Some(Reason::HandlerFailing) => ".handler".to_owned(),

@@ -89,6 +89,18 @@ impl Cluster {
         match (method.as_str(), &path[..]) {
             ("GET", [_, _, _, _, "test", plural]) => (StatusCode::OK, self.list(plural, uri)),
             ("GET", [_, _, _, _, "test", plural, name]) => self.read(plural, name),
+            ("POST", [_, _, _, _, "test", plural]) => {
+                let object: Value = serde_json::from_slice(body).unwrap();
+                let name = object["metadata"]["name"].as_str().unwrap().to_owned();
+                self.objects
+                    .insert(((*plural).to_owned(), name), object.clone());
+                self.writes += 1;
+                (StatusCode::CREATED, object)
+            }
+            ("DELETE", [_, _, _, _, "test", plural, name]) => {
+                let key = ((*plural).to_owned(), (*name).to_owned());
+                (StatusCode::OK, self.objects.remove(&key).unwrap())
+            }
             ("PATCH", [_, _, _, _, "test", plural, name]) => {
                 let key = ((*plural).to_owned(), (*name).to_owned());
                 let body = serde_json::from_slice(body).unwrap();

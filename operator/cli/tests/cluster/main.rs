@@ -8,6 +8,7 @@
 mod api_server;
 mod apply;
 mod cache;
+mod db;
 mod job;
 mod port_forward;
 mod release;

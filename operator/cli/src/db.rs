@@ -1,0 +1,78 @@
+//! `orlop db`: shows databases, makes backups, restores them, moves the primary and connects clients.
+
+mod backup;
+mod connect;
+mod nodes;
+mod restore;
+mod status;
+mod switchover;
+mod task;
+
+use std::process::ExitCode;
+
+use orlop_crds::DatabaseTier;
+
+use crate::{Failure, args::Connection, cluster::Cluster, target::Target};
+
+pub(crate) const HELP: &str = "\
+NAME is a DatabaseTier, an application, a component or APPLICATION/COMPONENT. It can be omitted if
+the namespace has one database.";
+
+type Database = Target<DatabaseTier>;
+
+#[derive(clap::Subcommand)]
+pub(crate) enum Verb {
+    /// Show the nodes, the backups, and the times that a restore can reach
+    Status(status::Args),
+    /// Make a backup now, and wait for it
+    Backup(backup::Args),
+    /// Replace the data by an earlier state, and wait for it
+    #[command(after_help = restore::HELP)]
+    Restore(restore::Args),
+    /// Make a standby the primary, without a loss of writes
+    Switchover(switchover::Args),
+    /// Run psql or another program with a connection to the database
+    #[command(after_help = connect::HELP)]
+    Connect(connect::Args),
+}
+
+#[derive(clap::Args)]
+struct Named {
+    /// Database; also an application, a component or APPLICATION/COMPONENT
+    #[arg(value_name = "NAME")]
+    database: Option<String>,
+}
+
+pub(crate) async fn run(verb: &Verb, connection: &Connection) -> Result<ExitCode, Failure> {
+    let cluster = Cluster::connect(connection).await?;
+    match verb {
+        Verb::Connect(args) => return connect::run(args, &cluster, connection).await,
+        Verb::Status(args) => status::run(args, &cluster).await,
+        Verb::Backup(args) => backup::run(args, &cluster).await,
+        Verb::Restore(args) => restore::run(args, &cluster).await,
+        Verb::Switchover(args) => switchover::run(args, &cluster).await,
+    }?;
+    Ok(ExitCode::SUCCESS)
+}
+
+impl Named {
+    /// Finds a database that Orlop runs.
+    async fn find(&self, cluster: &Cluster) -> Result<Database, Failure> {
+        let database = Database::find(self.database.as_deref(), cluster).await?;
+        if database.spec.postgres.is_some() {
+            return Ok(database);
+        }
+        Err(Failure::Unfit(format!(
+            "{} is external, so Orlop does not run it: use the tools of its provider",
+            database.title()
+        )))
+    }
+}
+
+impl Database {
+    /// A verb of `orlop db` for this database, as messages suggest it.
+    fn command(&self, verb: &str) -> String {
+        let (name, namespace) = (self.name(), &self.report.namespace);
+        format!("orlop db {verb} {name} -n {namespace}")
+    }
+}

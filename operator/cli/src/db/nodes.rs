@@ -1,0 +1,78 @@
+//! The nodes of a database, from their pods. Their labels are right also while the operator is down.
+
+use k8s_openapi::api::core::v1::Pod;
+use orlop_contract::{
+    HEALTH_PORT,
+    postgres::{PRIMARY, ROLE_LABEL, SCOPE_LABEL},
+};
+use orlop_crds::database_tier::Postgres;
+use orlop_plan::{DatabaseNames, Kind, labels};
+use serde::Serialize;
+
+use super::Database;
+use crate::{cluster::Cluster, forward, patroni};
+
+const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(super) struct Node {
+    pub(super) pod: String,
+    pub(super) role: Option<String>,
+    pub(super) zone: Option<String>,
+    pub(super) ready: bool,
+    /// Whether the pod runs, and Orlop's agent in it.
+    #[serde(skip)]
+    pub(super) has_agent: bool,
+}
+
+/// Returns the declared nodes, and further ones that still have a pod.
+pub(super) async fn read(database: &Database, cluster: &Cluster) -> anyhow::Result<Vec<Node>> {
+    if database.spec.postgres.is_none() {
+        return Ok(Vec::new());
+    }
+    let (kind, name) = (Kind::DatabaseTier, database.name());
+    let selector = format!(
+        "{}={kind},{}={name}",
+        labels::OWNER_KIND,
+        labels::OWNER_NAME
+    );
+    let pods = forward::pods(&selector, cluster).await?;
+    let node = |index: i32| {
+        let pod = DatabaseNames(name).pod(index.try_into().ok()?);
+        match pods
+            .iter()
+            .find(|it| it.metadata.name.as_ref() == Some(&pod))
+        {
+            Some(found) => Some(Node::new(pod, found)),
+            None => (index <= patroni::standbys(&database.spec)).then(|| Node {
+                pod,
+                ..Node::default()
+            }),
+        }
+    };
+    Ok((0..=Postgres::STANDBYS_MAX).filter_map(node).collect())
+}
+
+pub(super) fn ready<'a>(nodes: &'a [Node], role: &str) -> Option<&'a Node> {
+    let mut nodes = nodes.iter();
+    nodes.find(|node| node.ready && node.role.as_deref() == Some(role))
+}
+
+impl Node {
+    fn new(name: String, pod: &Pod) -> Self {
+        let label = |name: &str| pod.metadata.labels.as_ref()?.get(name).cloned();
+        // The only node of an older database has no label with its role.
+        let alone = label(SCOPE_LABEL).is_none().then(|| PRIMARY.to_owned());
+        let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
+        let mut ports = containers.flat_map(|it| it.ports.iter().flatten());
+        let phase = pod.status.as_ref().and_then(|it| it.phase.as_deref());
+        Self {
+            pod: name,
+            role: label(ROLE_LABEL).or(alone),
+            zone: label(ZONE_LABEL),
+            ready: forward::is_ready(pod) && pod.metadata.deletion_timestamp.is_none(),
+            has_agent: phase == Some("Running")
+                && ports.any(|port| port.container_port == i32::from(HEALTH_PORT)),
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! Patroni's ConfigMaps, which `render` and `plan` fill in its place.
+
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::api::ObjectMeta;
+use orlop_crds::{DatabaseTier, DatabaseTierSpec, database_tier::Postgres};
+use orlop_plan::{DatabaseNames, Object};
+
+/// Suffix of the ConfigMap with the lock. In each ConfigMap, also the annotation with the pod of the
+/// primary.
+pub(crate) const LEADER: &str = "leader";
+/// Suffix of the ConfigMap with the last primary and its standbys.
+pub(crate) const SYNC: &str = "sync";
+/// Suffix of the ConfigMap with the request for a switchover.
+pub(crate) const FAILOVER: &str = "failover";
+
+pub(crate) fn config_map(database: &str, suffix: &str) -> String {
+    format!("{database}-patroni-{suffix}")
+}
+
+/// The record of the first primary, after which the operator creates the standbys. `None` for a
+/// database without standbys.
+pub(crate) fn first_election(database: &DatabaseTier) -> Option<Object> {
+    let name = database.metadata.name.as_deref()?;
+    let config_map = ConfigMap {
+        metadata: ObjectMeta {
+            name: Some(config_map(name, SYNC)),
+            annotations: Some([(LEADER.to_owned(), DatabaseNames(name).pod(0))].into()),
+            ..ObjectMeta::default()
+        },
+        ..ConfigMap::default()
+    };
+    (standbys(&database.spec) > 0).then(|| config_map.into())
+}
+
+/// The declared number of standbys.
+pub(crate) fn standbys(spec: &DatabaseTierSpec) -> i32 {
+    let standbys = spec.postgres.as_ref().and_then(|it| it.standbys);
+    standbys.unwrap_or(Postgres::DEFAULT_STANDBYS)
+}
