@@ -19,6 +19,7 @@ jobs:
         name:
         - cache
         - complete
+        - database
         - delivery
         - jobs
         - logs
@@ -49,7 +50,7 @@ jobs:
       with:
         go-version-file: e2e/cluster/go.mod
         cache-dependency-path: e2e/**/go.sum
-    # `delivery` and `logs` install OpenTofu and OpenSearch with micromamba.
+    # `database`, `delivery` and `logs` install SeaweedFS, OpenTofu and OpenSearch with micromamba.
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none

@@ -10,9 +10,9 @@ use lexopt::{Arg, Error, Parser};
 
 use crate::arguments::{Help, Verb, choose};
 use crate::cargo::{self, Profile};
-use crate::cluster::{Layout, packages};
+use crate::cluster::{Layout, images, packages};
 use crate::progress::{Progress, print_result};
-use crate::{cache, command, generate, go, soak, up, workspace};
+use crate::{cache, command, folder, generate, go, soak, up, workspace};
 
 /// A hundred releases with each tool take about half an hour on two idle cores.
 const LIMIT: Duration = Duration::from_hours(3);
@@ -32,6 +32,10 @@ pub(crate) const VERB: Verb = Verb {
                 "Requests through the edge, beside a plain nginx, and releases under load",
             ),
             (
+                "failover",
+                "Failovers of a database, beside Patroni's defaults and CloudNativePG",
+            ),
+            (
                 "release",
                 "Releases under load, beside a Deployment and Argo Rollouts",
             ),
@@ -42,11 +46,11 @@ pub(crate) const VERB: Verb = Verb {
             ("--release", "For reshard: install optimised images first"),
             (
                 "--publish",
-                "For edge and release: store the results in docs/benchmarks, from which `gen` writes the page",
+                "For edge, failover and release: store the results in docs/benchmarks, from which `gen` writes the page",
             ),
             (
                 "OPTION...",
-                "For edge and release: their options, such as `--switches 10`",
+                "For edge, failover and release: their options, such as `--switches 10`",
             ),
         ],
     }),
@@ -68,6 +72,33 @@ const EDGE: Comparison = Comparison {
     build: |_, progress| {
         packages::ensure(&[("wrk", "/usr/bin/wrk")], progress)?;
         Ok(Vec::new())
+    },
+};
+
+/// Orlop's programs only wait during a failover, so they need no optimisation.
+const FAILOVER: Comparison = Comparison {
+    name: "failover",
+    profile: Profile::Dev,
+    build: |layout, progress| {
+        const IMAGE: &str = "orlop.dev/cloudnative-pg:local";
+        let (manager, manifest) = go::cloudnative_pg(layout, progress)?;
+        // The operator looks there for the architectures that it supports.
+        let architecture = if cfg!(target_arch = "aarch64") {
+            "arm64"
+        } else {
+            "amd64"
+        };
+        let folder = layout.bin().join("operator");
+        folder::remove(&folder)?;
+        fs::create_dir(&folder)?;
+        fs::hard_link(&manager, folder.join(format!("manager_{architecture}")))?;
+        images::import_program(layout, &manager, &["operator"], IMAGE, progress)?;
+        Ok(vec![
+            "--cloudnative-pg".into(),
+            manifest.into(),
+            "--cloudnative-pg-image".into(),
+            IMAGE.into(),
+        ])
     },
 };
 
@@ -93,9 +124,10 @@ enum Benchmark {
     Reshard,
 }
 
-const BENCHMARKS: [(&str, Benchmark); 4] = [
+const BENCHMARKS: [(&str, Benchmark); 5] = [
     ("cache", Benchmark::Cache),
     (EDGE.name, Benchmark::Comparison(EDGE)),
+    (FAILOVER.name, Benchmark::Comparison(FAILOVER)),
     (RELEASE.name, Benchmark::Comparison(RELEASE)),
     ("reshard", Benchmark::Reshard),
 ];
@@ -133,7 +165,7 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
             Err("only `reshard` takes --release".into())
         }
         Benchmark::Cache | Benchmark::Reshard if publish || !options.is_empty() => {
-            Err("only `edge` and `release` take --publish and further options".into())
+            Err("only `edge`, `failover` and `release` take --publish and further options".into())
         }
         Benchmark::Cache => Ok(Args::Cache),
         Benchmark::Comparison(comparison) => Ok(Args::Comparison {

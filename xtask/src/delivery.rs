@@ -61,7 +61,7 @@ pub(crate) fn prepare_logs(layout: &Layout, progress: Progress) -> Result<Variab
     let root = layout.source();
     let opensearch = conda::install(root, "opensearch", &[OPENSEARCH], progress, |_| Ok(()))?;
     let collector = go::collector(layout, progress)?;
-    cluster::images::import_program(layout, &collector, COLLECTOR_IMAGE, progress)?;
+    cluster::images::import_program(layout, &collector, &[], COLLECTOR_IMAGE, progress)?;
     Ok(vec![
         variable("ORLOP_OPENSEARCH", &opensearch),
         variable("ORLOP_COLLECTOR", &collector),

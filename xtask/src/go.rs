@@ -103,6 +103,13 @@ const ROLLOUTS: Program = Program {
     package: "github.com/argoproj/argo-rollouts/cmd/rollouts-controller",
     sources: &[],
 };
+/// The operator of CloudNativePG, which the benchmarks compare with.
+const CLOUDNATIVE_PG: Program = Program {
+    name: "manager",
+    module: "bench/peers/cloudnative-pg",
+    package: "github.com/cloudnative-pg/cloudnative-pg/cmd/manager",
+    sources: &[],
+};
 /// The application controller and the repo server of Argo CD, and its engine for scripts.
 const ARGOCD: Program = Program {
     name: "argocd",
@@ -144,6 +151,20 @@ pub(crate) fn rollouts(layout: &Layout, progress: Progress) -> anyhow::Result<(P
         layout.bin().join(ROLLOUTS.name),
         source.join("manifests/crds"),
     ))
+}
+
+/// Returns the operator of CloudNativePG and its released manifest.
+pub(crate) fn cloudnative_pg(
+    layout: &Layout,
+    progress: Progress,
+) -> anyhow::Result<(PathBuf, PathBuf)> {
+    build(layout, &[&CLOUDNATIVE_PG], "build CloudNativePG", progress)?;
+    let module = "github.com/cloudnative-pg/cloudnative-pg";
+    let source = source(layout, CLOUDNATIVE_PG.module, module)?;
+    let version = source.to_string_lossy();
+    let version = version.rsplit("@v").next().unwrap_or_default();
+    let manifest = source.join(format!("releases/cnpg-{version}.yaml"));
+    Ok((layout.bin().join(CLOUDNATIVE_PG.name), manifest))
 }
 
 /// Returns Argo CD and the folder of its source.
@@ -278,7 +299,7 @@ pub(crate) fn compiler_flags() -> Vec<String> {
 
 /// A peer of a benchmark is optimised completely, as its makers build it.
 fn flags_of(module: &str) -> Vec<String> {
-    if module == ROLLOUTS.module {
+    if [ROLLOUTS.module, CLOUDNATIVE_PG.module].contains(&module) {
         return Vec::new();
     }
     compiler_flags()

@@ -19,7 +19,7 @@ use crate::test::{
     AT_ONCE, Job, Needs, Pool, Priority, Programs, Report, disruptions_of_broker, runs_alone,
     with_kubeconfig, with_services,
 };
-use crate::{cache, cargo, delivery, released, up, workspace};
+use crate::{cache, cargo, conda, delivery, released, up, workspace};
 
 /// For one test. The longest ones take some hours.
 const LIMIT: Duration = Duration::from_hours(12);
@@ -37,6 +37,10 @@ pub(crate) const VERB: Verb = Verb {
             (
                 "complete",
                 "Every edited field, deleted object and manifest, and ten minutes at rest",
+            ),
+            (
+                "database",
+                "Fifty failovers, restores to random moments, and faults of volumes and stores",
             ),
             (
                 "delivery",
@@ -145,9 +149,10 @@ struct Soak {
 
 type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
 
-const SOAKS: [(&str, Kind); 15] = [
+const SOAKS: [(&str, Kind); 16] = [
     ("cache", Kind::Cache),
     ("complete", Kind::Tests(&COMPLETE)),
+    ("database", Kind::Tests(&DATABASE)),
     ("delivery", Kind::Tests(&DELIVERY)),
     ("jobs", Kind::Tests(&JOBS)),
     ("logs", Kind::Tests(&LOGS)),
@@ -187,6 +192,17 @@ const COMPLETE: Soak = Soak {
         ("ORLOP_OBJECTS_PER_KIND", "1000000"),
         ("ORLOP_REST_SECS", "600"),
     ],
+    ..LIVE
+};
+
+const DATABASE: Soak = Soak {
+    tests: &["alone::databases::"],
+    prepare: |_, progress| {
+        let (root, packages) = (workspace::root(), ["seaweedfs=4.18"]);
+        let folder = conda::install(&root, "seaweedfs", &packages, progress, |_| Ok(()))?;
+        let program = folder.join("bin/weed").display().to_string();
+        Ok(vec![("ORLOP_SEAWEEDFS".to_owned(), program)])
+    },
     ..LIVE
 };
 

@@ -254,10 +254,14 @@
       {{ $labels.namespace }} has waited for {{ $value | humanizeDuration }}. The log fills the
       volume of the primary.
 
+# `Starting` lasts until the first backup is complete, which can take hours.
 - alert: OrlopDataNotProtected
   expr: |-
     max by (namespace, application, component) (
       orlop_database_backup_failing{job="orlop-database", ${watched}}
+      or 1 - orlop_status_data_protected{${operator}, ${watched}, reason!="Starting"}
+      or 1 - orlop_status_data_protected{${operator}, ${watched}, reason="Starting"}
+        and on (namespace, name) orlop_status_data_protected{${operator}, ${watched}, reason="Starting"} offset 6h
     ) == 1
   for: ${forSeconds}s
   labels: {severity: warning}

@@ -4,6 +4,7 @@
 //! `cargo xtask bench` builds the other tools and starts this program.
 
 mod edge;
+mod failover;
 mod release;
 mod result;
 
@@ -26,6 +27,8 @@ struct Cli {
 enum Benchmark {
     /// The edge beside a plain nginx, and releases under load
     Edge(edge::Args),
+    /// Failovers of a database, beside Patroni and CloudNativePG
+    Failover(failover::Args),
     /// Releases under load: lost requests and times
     Release(release::Args),
 }
@@ -35,6 +38,7 @@ async fn main() -> Result<()> {
     let Cli { out, benchmark } = Cli::parse();
     let (name, rows) = match benchmark {
         Benchmark::Edge(args) => ("edge", edge::run(&args).await?),
+        Benchmark::Failover(args) => ("failover", failover::run(&args).await?),
         Benchmark::Release(args) => ("release", release::run(&args).await?),
     };
     let text = result::Benchmark::of(name, rows).to_json()?;

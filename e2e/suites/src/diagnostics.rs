@@ -15,12 +15,14 @@ use tokio::time::timeout;
 use crate::{TestNamespace, objects, readiness};
 
 /// Kinds whose conditions are shown.
-const KINDS: [&str; 6] = [
+const KINDS: [&str; 8] = [
     "AppPlatform",
     "AppService",
+    "Backup",
     "BrokerTier",
     "CacheTier",
     "DatabaseTier",
+    "Restore",
     "WorkerPool",
 ];
 /// The runner shows the last 80 lines of a failed test. These three leave half of them to the

@@ -17,6 +17,7 @@
 mod audit;
 mod cache;
 mod cluster;
+pub mod database;
 mod diagnostics;
 mod eventually;
 mod failure;
@@ -53,7 +54,7 @@ pub use eventually::{WAIT_MAX, eventually, eventually_intact, observe_for};
 pub use http::{Response, get, send};
 pub use job_queue::JobQueue;
 pub use load::{Load, LoadReport, Outcome, RequestKind, RequestStream};
-pub use local_operator::LocalOperator;
+pub use local_operator::{LocalOperator, without_operator};
 pub use manifest::{document, documents, fixture, with};
 pub use metrics::{Histogram, Metrics};
 pub use namespace::{DEVELOPER, NAMESPACE_PREFIX, TestNamespace, in_namespace};

@@ -51,21 +51,14 @@ impl LocalOperator {
         cluster: &Cluster,
         work: impl AsyncFnOnce(&mut Self) -> Result<()>,
     ) -> Result<()> {
-        let deployment = deployments(cluster).get(NAME).await?;
-        let replicas = deployment.spec.as_ref().and_then(|spec| spec.replicas);
-        let program = Program::of(cluster, deployment).await?;
-        let done = async {
-            scale(cluster, 0).await?;
-            no_pod_is_left(cluster).await?;
+        let program = Program::of(cluster, deployments(cluster).get(NAME).await?).await?;
+        without_operator(cluster, async || {
             let process = program.start()?;
             let mut operator = Self { program, process };
             let done = work(&mut operator).await;
             done.and(operator.stop().await)
-        }
-        .await;
-        let restored = scale(cluster, replicas.unwrap_or(1)).await;
-        done.and(restored)?;
-        Operator::of(cluster).leads().await
+        })
+        .await
     }
 
     /// Kills the process and starts another one.
@@ -102,6 +95,30 @@ impl LocalOperator {
         std::fs::remove_file(&self.program.kubeconfig)?;
         Ok(())
     }
+}
+
+/// Runs `work` while the cluster's operator is stopped.
+///
+/// # Errors
+/// When `work` fails, or the operator does not stop or start.
+pub async fn without_operator(
+    cluster: &Cluster,
+    work: impl AsyncFnOnce() -> Result<()>,
+) -> Result<()> {
+    let replicas = deployments(cluster)
+        .get(NAME)
+        .await?
+        .spec
+        .and_then(|spec| spec.replicas);
+    let done = async {
+        scale(cluster, 0).await?;
+        no_pod_is_left(cluster).await?;
+        work().await
+    }
+    .await;
+    let restored = scale(cluster, replicas.unwrap_or(1)).await;
+    done.and(restored)?;
+    Operator::of(cluster).leads().await
 }
 
 /// How the process is started.

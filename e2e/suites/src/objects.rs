@@ -15,7 +15,7 @@ use crate::TestNamespace;
 /// Label with the UID of the owner. All objects that the operator creates have it.
 const OWNER_LABEL: &str = "orlop.dev/owner";
 /// Kinds that the operator creates.
-const KINDS: [Kind; 16] = [
+const KINDS: [Kind; 19] = [
     ("orlop.dev", "v1alpha1", "AppService"),
     ("orlop.dev", "v1alpha1", "BrokerTier"),
     ("orlop.dev", "v1alpha1", "CacheTier"),
@@ -29,8 +29,11 @@ const KINDS: [Kind; 16] = [
     ("networking.k8s.io", "v1", "Ingress"),
     ("batch", "v1", "Job"),
     ("policy", "v1", "PodDisruptionBudget"),
+    ("rbac.authorization.k8s.io", "v1", "Role"),
+    ("rbac.authorization.k8s.io", "v1", "RoleBinding"),
     ("", "v1", "Secret"),
     ("", "v1", "Service"),
+    ("", "v1", "ServiceAccount"),
     ("apps", "v1", "StatefulSet"),
 ];
 

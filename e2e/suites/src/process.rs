@@ -1,7 +1,7 @@
 //! Processes of pods. The nodes of the local cluster are network namespaces of this machine, so
 //! their processes are visible here.
 
-use std::fs;
+use std::{fs, path::PathBuf};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use k8s_openapi::api::core::v1::Pod;
@@ -41,6 +41,16 @@ pub fn memory(pod: &Pod) -> Result<Memory> {
         resident: bytes("VmRSS")?,
         peak: bytes("VmHWM")?,
     })
+}
+
+/// Root directory of a pod's container.
+///
+/// # Errors
+/// When it does not run.
+pub fn root(pod: &Pod) -> Result<PathBuf> {
+    let first = pids(pod)?.into_iter().map(Pid::as_raw_pid).min();
+    let first = first.context("the container has no process")?;
+    Ok(format!("/proc/{first}/root").into())
 }
 
 /// Kills all processes of a pod.

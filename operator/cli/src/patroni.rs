@@ -13,17 +13,13 @@ pub(crate) const SYNC: &str = "sync";
 /// Suffix of the ConfigMap with the request for a switchover.
 pub(crate) const FAILOVER: &str = "failover";
 
-pub(crate) fn config_map(database: &str, suffix: &str) -> String {
-    format!("{database}-patroni-{suffix}")
-}
-
 /// The record of the first primary, after which the operator creates the standbys. `None` for a
 /// database without standbys.
 pub(crate) fn first_election(database: &DatabaseTier) -> Option<Object> {
     let name = database.metadata.name.as_deref()?;
     let config_map = ConfigMap {
         metadata: ObjectMeta {
-            name: Some(config_map(name, SYNC)),
+            name: Some(DatabaseNames(name).patroni(SYNC)),
             annotations: Some([(LEADER.to_owned(), DatabaseNames(name).pod(0))].into()),
             ..ObjectMeta::default()
         },

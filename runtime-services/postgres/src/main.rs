@@ -56,13 +56,17 @@ async fn main() -> ExitCode {
     {
         return replay.run(file, destination).await;
     }
-    program::run(logs::Format::Json, "info", async |stop| match args {
-        Args::Node => Box::pin(node::run(config()?, stop)).await,
-        Args::Store => store::run(config()?, stop).await,
-        Args::Restore => recovery::report(recovery::restore(&config()?), stop).await,
-        Args::Drill => recovery::report(recovery::drill(&config()?), stop).await,
-        Args::Fetch { .. } => Ok(()),
-    })
+    program::run(
+        logs::Format::Json,
+        "info,tokio_postgres=warn",
+        async |stop| match args {
+            Args::Node => Box::pin(node::run(config()?, stop)).await,
+            Args::Store => store::run(config()?, stop).await,
+            Args::Restore => recovery::report(recovery::restore(&config()?), stop).await,
+            Args::Drill => recovery::report(recovery::drill(&config()?), stop).await,
+            Args::Fetch { .. } => Ok(()),
+        },
+    )
     .await
 }
 

@@ -21,6 +21,8 @@ use anyhow::{Context as _, Result, bail};
 use orlop_contract::postgres::{Space, VOLUME_DIR};
 use tokio::time::{Instant, sleep};
 
+use crate::programs;
+
 const DATA: &str = "pgdata";
 const RESTORED: &str = "pgdata.restored.";
 const BEFORE: &str = "pgdata.before.";
@@ -129,6 +131,20 @@ impl Volume {
     pub(crate) fn set_aside(&self) -> Result<()> {
         remove(&self.root.join(OTHER))?;
         self.rename(&self.data(), &self.root.join(OTHER))
+    }
+
+    /// The text of `pg_controldata`. It is empty without complete data.
+    pub(crate) async fn control(&self) -> Result<String> {
+        let mut control = programs::command("pg_controldata");
+        let output = programs::output(control.arg(self.data())).await?;
+        Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+    }
+
+    /// Whether PostgreSQL says that it accepts connections. It logs each one that it refuses.
+    pub(crate) fn is_served(&self) -> bool {
+        // The file exists only while a server runs.
+        let file = fs::read_to_string(self.data().join("postmaster.pid"));
+        file.is_ok_and(|text| text.lines().any(|line| line.trim_end() == "ready"))
     }
 
     pub(crate) fn usage(&self) -> Result<Usage> {

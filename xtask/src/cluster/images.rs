@@ -50,19 +50,21 @@ pub(crate) fn import_pause(layout: &Layout, progress: Progress) -> anyhow::Resul
     let archive = layout.images().join("pause.tar");
     if !archive.exists() {
         let program = go::pause(layout)?;
-        create(layout, &program, PAUSE_IMAGE).context("failed to create the pause image")?;
+        create(layout, &program, &[], PAUSE_IMAGE).context("failed to create the pause image")?;
     }
     import(layout, &[archive], progress)
 }
 
-/// Creates and imports an image with one static program of the folder `bin`.
+/// Creates and imports an image with one static program of the folder `bin`. `others` are further
+/// files of that folder.
 pub(crate) fn import_program(
     layout: &Layout,
     program: &Path,
+    others: &[&str],
     image: &str,
     progress: Progress,
 ) -> anyhow::Result<()> {
-    let archive = create(layout, program, image);
+    let archive = create(layout, program, others, image);
     let archive = archive.with_context(|| format!("failed to create {image}"))?;
     import(layout, &[archive], progress)
 }
@@ -230,14 +232,19 @@ fn member(archive: &Path, name: &str) -> anyhow::Result<String> {
 }
 
 /// Writes a docker-archive with one layer, which contains one program. Returns its path.
-fn create(layout: &Layout, program: &Path, image: &str) -> anyhow::Result<PathBuf> {
+fn create(
+    layout: &Layout,
+    program: &Path,
+    others: &[&str],
+    image: &str,
+) -> anyhow::Result<PathBuf> {
     let name = program.file_name().context("the program has no name")?;
     let work = layout.images().join(name);
     let archive = work.with_extension("tar");
     fs::create_dir_all(&work)?;
     let layer = work.join("layer.tar");
     let mut tar = reproducible_tar(&layer, &layout.bin());
-    run(tar.arg(name), QUERY_LIMIT)?;
+    run(tar.arg(name).args(others), QUERY_LIMIT)?;
     let config = json!({
         "architecture": if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" },
         "os": "linux",

@@ -1,6 +1,7 @@
 //! Tests that run one by one, because they disturb the whole cluster or measure it.
 
 mod causes;
+mod databases;
 mod killed_operator;
 mod lost_zone;
 mod many_applications;

@@ -1,23 +1,23 @@
 //! A database keeps its rows and credentials, and its volume follows the spec.
 
-use std::time::Duration;
-
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt as _;
 use orlop_suites::{
-    Cluster, WAIT_MAX, eventually, eventually_intact, fixture, in_namespace, wait_for_reason, with,
+    Cluster, WAIT_MAX,
+    database::{self, Database},
+    eventually, eventually_intact, fixture, in_namespace, wait_for_reason, with,
 };
 use serde_json::json;
-use tokio_postgres::{Client, NoTls};
+use tokio_postgres::Client;
 
 use crate::data_tier::DataTier;
 
 const POD: &str = "database-0";
 const CLAIM: &str = "data-database-0";
 const ROWS: i64 = 1000;
-/// Three Secrets, a ConfigMap, two Services and a StatefulSet.
-const OBJECTS: usize = 7;
+/// Four Secrets, a ConfigMap, three Services and a StatefulSet.
+const OBJECTS: usize = 9;
 
 #[tokio::test]
 async fn a_database_grows_gets_deleted_objects_again_and_keeps_its_rows() -> Result<()> {
@@ -145,17 +145,11 @@ async fn has_all_rows(tier: &DataTier<'_>, password: &str) -> Result<()> {
     Ok(())
 }
 
-/// Connects with the values of the Secret `<name>-binding`.
 async fn connect(tier: &DataTier<'_>) -> Result<Client> {
-    let (client, connection) = tokio_postgres::Config::new()
-        .host(tier.address().await?.to_string())
-        .user(tier.secret("binding", "username").await?)
-        .password(tier.secret("binding", "password").await?)
-        .dbname(tier.secret("binding", "database").await?)
-        .connect_timeout(Duration::from_secs(10))
-        .connect(NoTls)
-        .await?;
-    // The task ends with the client. An error reaches the statement that runs.
-    tokio::spawn(connection);
-    Ok(client)
+    database::connect(
+        &Database::of(tier.namespace, "database")
+            .access("uri")
+            .await?,
+    )
+    .await
 }

@@ -9,6 +9,7 @@ mod cache_changes;
 mod causes;
 mod data_tier;
 mod database;
+mod database_recovery;
 mod deleted_objects;
 mod deletion;
 mod delivery;

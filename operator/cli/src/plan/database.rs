@@ -60,7 +60,7 @@ fn annotations<'a>(
     suffix: &str,
     namespace: &'a mut Namespace,
 ) -> Option<&'a mut BTreeMap<String, String>> {
-    let name = ObjectName::new(Kind::ConfigMap, &patroni::config_map(database, suffix));
+    let name = ObjectName::new(Kind::ConfigMap, &DatabaseNames(database).patroni(suffix));
     let metadata = namespace.objects.get_mut(&name)?.metadata_mut();
     Some(metadata.annotations.get_or_insert_default())
 }

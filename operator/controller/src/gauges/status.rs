@@ -23,6 +23,7 @@ pub(super) struct StatusGauges {
     revision: Samples,
     release_start: Samples,
     held: Samples,
+    data_protected: Samples,
     cache_nodes: Samples,
     certificate_expiry: Samples,
     certificate_renewal: Samples,
@@ -66,6 +67,7 @@ impl StatusGauges {
             revision,
             release_start,
             held,
+            data_protected,
             cache_nodes,
             certificate_expiry,
             certificate_renewal,
@@ -98,6 +100,11 @@ impl StatusGauges {
                 held,
             ),
             (
+                "orlop_status_data_protected",
+                "1 if a restore can reach the present state",
+                data_protected,
+            ),
+            (
                 "orlop_status_cache_node_ready",
                 "1 if the node answers as a member of its cluster",
                 cache_nodes,
@@ -126,6 +133,11 @@ impl StatusGauges {
         let labels = labels_of(object, [("reason", reason.unwrap_or_default())]);
         let is_ready = status.is_some_and(K::Status::is_ready);
         self.ready.push((labels, is_ready.into()));
+        if let Some(condition) = status.and_then(|it| it.condition(ConditionType::DataProtected)) {
+            let labels = labels_of(object, [("reason", condition.reason.clone())]);
+            let is_protected = condition.status == "True";
+            self.data_protected.push((labels, is_protected.into()));
+        }
         if let Some(record) = status.and_then(K::releases) {
             self.add_releases(object, record);
         }
@@ -286,6 +298,20 @@ mod tests {
             format!("certificate_renewal_time_seconds{{{labels}}} 60"),
         ];
         assert_eq!(lines::<AppPlatform>(platform)[1..], expected);
+    }
+
+    #[test]
+    fn a_database_with_a_failed_drill_is_not_protected() {
+        let database = json!({
+            "metadata": {"namespace": "bay", "name": "db"},
+            "spec": {"postgres": {}, "backup": {}},
+            "status": {"conditions": [{
+                "type": "DataProtected", "status": "False", "reason": "RestoreFailed",
+                "message": "", "lastTransitionTime": "1970-01-01T00:01:00Z",
+            }]},
+        });
+        let expected = r#"data_protected{namespace="bay",application="db",component="db",kind="DatabaseTier",name="db",reason="RestoreFailed"} 0"#;
+        assert_eq!(lines::<orlop_crds::DatabaseTier>(database)[1..], [expected]);
     }
 
     #[test]

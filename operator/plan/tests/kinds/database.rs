@@ -177,7 +177,9 @@ fn an_external_database_needs_a_complete_secret() {
 
     set(&mut simulation, "password", "secret");
     let plan = simulation.pass();
-    assert_eq!(plan.writes.len(), 1);
+    assert_eq!(plan.writes.len(), 2);
+    let read_url = simulation.secret("hold-binding-env", "READ_URL");
+    assert_eq!(read_url, "postgresql://db.example");
     assert_eq!(simulation.secret("hold-binding", "username"), "app");
     assert_eq!(
         plan.status.endpoint.as_deref(),

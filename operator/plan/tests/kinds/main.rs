@@ -19,6 +19,8 @@ mod platform;
 mod programs;
 mod released;
 mod render;
+mod restores;
+mod standbys;
 mod tier;
 mod toy;
 mod volumes;

@@ -237,6 +237,7 @@ impl ReleasedCluster {
                 let reading = self.brokers.get_mut(tier_of(&source.host)).unwrap();
                 execute(reading, action);
             }
+            Action::Postgres(task) => panic!("a database gets the command {}", task.path),
             Action::Valkey(task) => panic!("a complete cache gets the command {:?}", task.action),
         }
     }

@@ -80,6 +80,11 @@ impl<K: Tier> Simulation<K> {
             uid: metadata.uid.as_ref().unwrap(),
         };
         let (mut observed, read) = (self.observed.clone(), reconciler.unwatched(&self.observed));
+        for child in &self.observed.children {
+            if let Object::Secret(secret) = child {
+                observed.secrets.push(*secret.clone());
+            }
+        }
         for claim in self.claims.clone() {
             let claim = Object::from_value(Kind::PersistentVolumeClaim, claim).unwrap();
             if read.contains(&claim.name()) {

@@ -52,6 +52,7 @@ pub(crate) fn describe(request: &Request) -> String {
             format!("apply {} over {version:?}{details}", object.name())
         }
         Request::Delete { name, uid, .. } => format!("delete {name} ({uid})"),
+        Request::Command(Action::Postgres(task)) => task.path.to_owned(),
         Request::Command(Action::RabbitMq(task)) => task.action.to_string(),
         Request::Command(Action::Valkey(task)) => task.action.to_string(),
         Request::PutStatus(object) => describe_status(object),

@@ -33,8 +33,7 @@ impl Tier {
         let old = Postgres::start().await;
         let new = old.standby().await;
         let service = Proxy::open(old.address()).await;
-        let mut settings = cached();
-        settings.limits.request_millis = 12_000;
+        let settings = cached();
         let url = Postgres::url_through(&service);
         let server = TestServer::start_with_standbys(&url, Some(&new.url()), redis, settings).await;
         server.until_ready().await;

@@ -94,15 +94,15 @@ pub enum Space {
     #[default]
     Enough,
     NearlyFull,
-    /// PostgreSQL cannot create the next files of its log.
+    /// PostgreSQL cannot create the next file of its log.
     Full,
 }
 
 impl Space {
     /// Share of used space from which a volume is nearly full.
     pub const NEARLY_FULL_PERCENT: u64 = 85;
-    /// Two files of the log.
-    const FULL_BYTES: u64 = 32 << 20;
+    /// One file of the log, and a margin.
+    const FULL_BYTES: u64 = 17 << 20;
 
     #[must_use]
     pub const fn of(size: u64, free: u64) -> Self {

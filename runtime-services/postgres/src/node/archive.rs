@@ -101,7 +101,9 @@ async fn complete_after_promotions(node: &Node) -> Infallible {
     loop {
         sleep(TICK).await;
         let timeline = node.status.borrow().state.timeline;
-        if timeline.is_none() || timeline == completed || Instant::now() < not_before {
+        // Two pushes at once fail, and PostgreSQL then pauses for a minute.
+        let is_busy = node.status.borrow().figures.archive_waiting_files > 0;
+        if is_busy || timeline.is_none() || timeline == completed || Instant::now() < not_before {
             continue;
         }
         match complete(node).await {

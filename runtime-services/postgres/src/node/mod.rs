@@ -42,6 +42,8 @@ const INITDB_ARGS: &str = "--data-checksums --encoding=UTF8 --locale=C --locale-
                            --builtin-locale=C.UTF-8 --username=postgres --auth=scram-sha-256";
 /// Pause between two attempts to start on a full volume.
 const FULL_PAUSE: Duration = Duration::from_secs(5);
+/// Time that a stopping server gets to archive its log.
+const LAST_ARCHIVE_MAX: Duration = Duration::from_secs(10);
 /// Longest checkpoint before a shutdown. The pod has two minutes to end.
 const CHECKPOINT_MAX: Duration = Duration::from_secs(45);
 
@@ -144,7 +146,26 @@ async fn run_once(node: &Node, stop: &CancellationToken) -> Result<()> {
     {
         tracing::warn!(error = format!("{error:#}"), "failed to make a checkpoint");
     }
-    programs::stop(&mut server, signal).await
+    tokio::select! {
+        stopped = programs::stop(&mut server, signal) => stopped,
+        Err(error) = abandon_archive(&node.volume) => Err(error),
+    }
+}
+
+/// Ends a server that has written its data, and only waits for a store that does not answer. It
+/// archives the rest of its log at its next start.
+async fn abandon_archive(volume: &Volume) -> Result<Infallible> {
+    loop {
+        sleep(LAST_ARCHIVE_MAX).await;
+        let control = volume.control().await?;
+        if control.lines().any(|line| line.ends_with(" shut down")) {
+            tracing::warn!("the store has not got the last files of the log");
+            let mut stop = programs::command("pg_ctl");
+            stop.args(["stop", "--mode=immediate", "--pgdata"]);
+            // It fails if the server has ended meanwhile.
+            programs::output(stop.arg(volume.data())).await?;
+        }
+    }
 }
 
 async fn checkpoint() -> Result<()> {
@@ -184,6 +205,8 @@ async fn create_database(volume: &Volume) -> Result<()> {
     volume::remove(&directory)?;
     let mut initdb = programs::command("initdb");
     initdb.args(INITDB_ARGS.split_whitespace());
+    // Patroni starts with the value of the last run if that is higher than the configured one.
+    initdb.arg("--set=max_connections=25");
     initdb.arg(format!("--pwfile={AUTH_DIR}/{SUPERUSER_PASSWORD}"));
     let created = programs::run(initdb.arg(&directory)).await;
     created.context("failed to create the database")?;

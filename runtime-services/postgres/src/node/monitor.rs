@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, convert::Infallible, time::Duration};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use orlop_contract::postgres::{NodeStatus, Role};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::Client;
@@ -66,7 +66,7 @@ struct Monitor {
 pub(super) async fn run(node: &Node) -> Result<Infallible> {
     let mut monitor = Monitor::default();
     loop {
-        let reading = match timeout(QUERY_TIMEOUT, monitor.read()).await {
+        let reading = match timeout(QUERY_TIMEOUT, monitor.read(node)).await {
             Ok(Ok(reading)) => reading,
             failed => {
                 if let (Some(_), Ok(Err(error))) = (monitor.client.take(), failed) {
@@ -96,7 +96,8 @@ pub(super) async fn run(node: &Node) -> Result<Infallible> {
 }
 
 impl Monitor {
-    async fn read(&mut self) -> Result<Reading> {
+    async fn read(&mut self, node: &Node) -> Result<Reading> {
+        ensure!(node.volume.is_served(), "it accepts no connections");
         let client = match &self.client {
             Some(client) => client,
             None => self.client.insert(sql::local("postgres").await?),

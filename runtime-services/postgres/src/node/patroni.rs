@@ -7,13 +7,14 @@ use std::{
 
 use anyhow::{Context as _, Result, ensure};
 use base64::{Engine as _, prelude::BASE64_STANDARD};
+use bytes::Bytes;
 use hyper::{Method, Request, header};
 use orlop_contract::postgres::{
     AGENT_PASSWORD, CONFIG_DIR, DATA_DIR, KEYS_DIR, NodeConfig, PATRONI_PORT, PORT, PRIMARY,
     Patroni, REPLICATION_PASSWORD, REPLICATION_USER, ROLE_LABEL, Role, SCOPE_LABEL, SOCKET_DIR,
     STANDBY,
 };
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::{
     io::{AsyncBufReadExt as _, BufReader},
     process::{ChildStderr, Command},
@@ -34,6 +35,8 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const HUNG_MAX: Duration = Duration::from_secs(40);
 const SUPERVISION_INTERVAL: Duration = Duration::from_millis(500);
 const LIVENESS_INTERVAL: Duration = Duration::from_secs(5);
+/// Time between the restarts of two nodes for a lower limit.
+const RESTART_DISTANCE: Duration = Duration::from_secs(15);
 /// Longest query on the primary.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -62,9 +65,7 @@ pub(super) async fn join(node: &Node, cluster: &Patroni) -> Result<bool> {
             return Ok(false);
         }
         tracing::info!("the data is older than this set of nodes, and is copied again");
-        let mut control = programs::command("pg_controldata");
-        let control = programs::output(control.arg(volume.data())).await?.stdout;
-        if String::from_utf8_lossy(&control).contains(&system_id.to_string()) {
+        if volume.control().await?.contains(&system_id.to_string()) {
             volume.rename(&volume.data(), &volume.unfinished())?;
             volume::remove(&volume.unfinished())?;
         } else {
@@ -169,22 +170,24 @@ pub(super) async fn primary_id(cluster: &Patroni) -> Option<u64> {
 /// Asks Patroni to replace the data by a copy of the primary's. It refuses on the primary, without
 /// one, and while it makes a copy.
 pub(super) async fn copy_again() {
-    match ask(Method::POST, "/reinitialize").await {
-        Ok(()) => tracing::warn!("the standby cannot follow the primary, and is copied again"),
+    match ask("/reinitialize", Some(json!({}))).await {
+        Ok(_) => tracing::warn!("the standby cannot follow the primary, and is copied again"),
         Err(error) => tracing::info!(error = format!("{error:#}"), "Patroni makes no new copy"),
     }
 }
 
-async fn ask(method: Method, path: &str) -> Result<()> {
+/// With a body, the request is a command.
+async fn ask(path: &str, body: Option<Value>) -> Result<Bytes> {
     let password = programs::secret(KEYS_DIR, AGENT_PASSWORD)?;
     let credentials = BASE64_STANDARD.encode(format!("{API_USER}:{password}"));
-    let body = if method == Method::POST { "{}" } else { "" };
+    let method = body.as_ref().map_or(Method::GET, |_| Method::POST);
+    let body = body.map(|body| body.to_string()).unwrap_or_default();
     let request = Request::builder()
         .method(method)
         .uri(format!("http://127.0.0.1:{PATRONI_PORT}{path}"))
         .header(header::AUTHORIZATION, format!("Basic {credentials}"))
         .body(body.into())?;
-    http::send_plain(request).await.map(drop)
+    http::send_plain(request).await
 }
 
 /// Does what Patroni cannot do for itself.
@@ -198,6 +201,7 @@ pub(super) async fn supervise(node: &Node) -> Result<Infallible> {
     tokio::select! {
         ended = take_over_service(node, cluster) => ended,
         ended = check_liveness(node) => ended,
+        never = apply_lower_limits(node) => match never {},
     }
 }
 
@@ -221,12 +225,55 @@ async fn take_over_service(node: &Node, cluster: &Patroni) -> Result<Infallible>
     }
 }
 
+/// A standby cannot run with lower limits than its primary, for example of `max_connections`. So a
+/// restart of the standbys and a switchover do not lower them. The primary must restart first, and
+/// then each standby.
+async fn apply_lower_limits(node: &Node) -> Infallible {
+    let mut since = None;
+    loop {
+        sleep(LIVENESS_INTERVAL).await;
+        let turn = match node.role() {
+            Role::Primary => Some(0),
+            Role::Standby => Some(u32::from(node.config.index) + 1),
+            Role::Detached | Role::Down => None,
+        };
+        let status = ask("/patroni", None).await;
+        let is_due = status.is_ok_and(|status| has_higher_limit(&status));
+        since = is_due.then(|| since.unwrap_or_else(Instant::now));
+        if since
+            .zip(turn)
+            .is_some_and(|(since, turn)| since.elapsed() >= RESTART_DISTANCE * turn)
+        {
+            since = None;
+            // Without a timeout of its own, a start that takes a moment would cause a failover.
+            let restart = json!({"restart_pending": true, "timeout": 60});
+            let error = ask("/restart", Some(restart)).await.err();
+            let error = error.map(|error| format!("{error:#}"));
+            tracing::info!(error, "asked Patroni to restart with lower limits");
+        }
+    }
+}
+
+/// Whether Patroni's status has a limit that waits for a restart to become lower.
+fn has_higher_limit(status: &[u8]) -> bool {
+    let status: Value = serde_json::from_slice(status).unwrap_or_default();
+    let number = |value: &Value| value.as_u64().or_else(|| value.as_str()?.parse().ok());
+    let mut changes = status["pending_restart_reason"]
+        .as_object()
+        .into_iter()
+        .flatten();
+    changes.any(|(name, change)| {
+        let values = number(&change["old_value"]).zip(number(&change["new_value"]));
+        name.starts_with("max_") && values.is_some_and(|(old, new)| old > new)
+    })
+}
+
 async fn check_liveness(node: &Node) -> Result<Infallible> {
     let mut alive_at = Instant::now();
     loop {
         sleep(LIVENESS_INTERVAL).await;
         // Patroni answers neither while it starts nor while it stops PostgreSQL.
-        if node.role() == Role::Down || ask(Method::GET, "/liveness").await.is_ok() {
+        if node.role() == Role::Down || ask("/liveness", None).await.is_ok() {
             alive_at = Instant::now();
         }
         ensure!(alive_at.elapsed() < HUNG_MAX, "Patroni does not answer");

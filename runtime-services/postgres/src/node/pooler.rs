@@ -2,7 +2,8 @@
 
 use anyhow::Result;
 use orlop_contract::postgres::{
-    AUTH_DIR, CERTIFICATE, DATABASE, KEYS_DIR, POOLER_PORT, PORT, PRIVATE_KEY, USER, USER_PASSWORD,
+    AUTH_DIR, AUTHORITY, CERTIFICATE, DATABASE, KEYS_DIR, POOLER_PORT, PORT, PRIVATE_KEY, USER,
+    USER_PASSWORD,
 };
 use tokio::process::Command;
 
@@ -30,6 +31,7 @@ unix_socket_dir =
 auth_type = scram-sha-256
 auth_file = {USERS_FILE}
 client_tls_sslmode = prefer
+client_tls_ca_file = {KEYS_DIR}/{AUTHORITY}
 client_tls_cert_file = {KEYS_DIR}/{CERTIFICATE}
 client_tls_key_file = {KEYS_DIR}/{PRIVATE_KEY}
 server_tls_sslmode = disable

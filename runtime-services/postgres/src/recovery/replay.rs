@@ -2,7 +2,7 @@
 
 use std::{
     env,
-    path::Path,
+    path::{Path, PathBuf},
     process::{ExitCode, Stdio},
     time::Duration,
 };
@@ -34,6 +34,7 @@ const FAILED: u8 = 255;
 pub(super) struct Replay {
     server: Child,
     client: Client,
+    data: PathBuf,
 }
 
 impl Replay {
@@ -74,7 +75,8 @@ impl Replay {
     async fn start(data: &Path, fetch: &Fetch, timeline: &str, target: &str) -> Result<Self> {
         let command = fetch.command()?;
         // Without `hot_standby`, the limits need not be as high as those of the primary. With
-        // `archive_mode` and without a command, new files wait until the node archives them.
+        // `archive_mode` and without a command, new files wait until the node archives them. Replaced
+        // data can have logical slots, which need their `wal_level`.
         let config = format!(
             "\
 listen_addresses = ''
@@ -85,7 +87,9 @@ hot_standby = off
 shared_buffers = '32MB'
 max_wal_size = '128MB'
 min_wal_size = '32MB'
+max_connections = 25
 max_prepared_transactions = 400
+wal_level = logical
 archive_mode = on
 timezone = 'UTC'
 restore_command = '{command}'
@@ -110,7 +114,12 @@ recovery_target_timeline = '{timeline}'
             if !data.join("recovery.signal").exists()
                 && let Ok(client) = sql::local("postgres").await
             {
-                return Ok(Self { server, client });
+                let data = data.to_owned();
+                return Ok(Self {
+                    server,
+                    client,
+                    data,
+                });
             }
             sleep(POLL_PAUSE).await;
         }
@@ -121,6 +130,13 @@ recovery_target_timeline = '{timeline}'
         let query = "select pg_last_xact_replay_timestamp()";
         let reached = self.client.query_typed_one(query, &[]).await?.try_get(0)?;
         programs::stop(&mut self.server, Signal::INT).await?;
+        // Patroni would start with the limit of the last run, and need a restart to lower it.
+        if volume::list(&self.data.join("pg_twophase"))?.is_empty() {
+            let mut postgres = programs::command("postgres");
+            postgres.args(["--single", "-D"]).arg(&self.data);
+            postgres.arg(format!("--config_file={CONFIG_FILE}"));
+            programs::run(postgres.args(["--max_prepared_transactions=0", "postgres"])).await?;
+        }
         Ok(reached)
     }
 }

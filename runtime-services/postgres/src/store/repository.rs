@@ -90,7 +90,9 @@ fn of_bucket(bucket: &Bucket) -> Result<Options> {
 /// Reads the backups and the histories. `known` has histories that need not be read again.
 pub(super) async fn catalog(known: &Catalog) -> Result<Catalog> {
     let info = read(pgbackrest::command("info").arg("--output=json")).await?;
-    let [info]: [Info; 1] = serde_json::from_slice(&info).context("failed to parse the list")?;
+    // With a wrong passphrase, a message quotes the bytes that it has decrypted without escaping them.
+    let info = String::from_utf8_lossy(&info).replace(char::is_control, " ");
+    let [info]: [Info; 1] = serde_json::from_str(&info).context("failed to parse the list")?;
     if let Some(failed) = info.repo.iter().find(|it| it.status.code == Status::FAILED) {
         bail!("{}", failed.status.message);
     }
@@ -141,8 +143,10 @@ impl Log {
         for directory in directories.iter().filter(is_needed) {
             let directory = format!("{}/{directory}", catalog.directory);
             for name in list(&directory).await? {
-                // A checksum follows the name. Partial files have a suffix before it.
-                let segment = name.split('-').next().and_then(Segment::parse);
+                // A checksum follows the name. Partial files have a suffix before it, and those that
+                // are still written one at the end.
+                let parts = name.strip_suffix(".zst").and_then(|it| it.split_once('-'));
+                let segment = parts.and_then(|(name, _)| Segment::parse(name));
                 if let Some(segment) = segment.filter(|it| line.segment(it.number) == *it) {
                     stored.insert(segment.number, (segment, format!("{directory}/{name}")));
                 }

@@ -16,8 +16,12 @@ pub(super) struct Fault {
     may_fire: &'static [&'static str],
 }
 
-pub(super) const ALL: [Fault; 12] = [
+pub(super) const ALL: [Fault; 16] = [
     DATABASE,
+    STANDBY,
+    REPLAY,
+    STORE,
+    VOLUME,
     QUERIES,
     CACHE,
     BROKER,
@@ -36,8 +40,38 @@ const NOT_READY: &str = "OrlopApplicationNotReady";
 pub(super) const DATABASE: Fault = Fault {
     name: "stopped-database",
     // The state of the cache is in the database.
-    fires: &["OrlopApiErrors", "OrlopCacheBypassed", NOT_READY],
+    fires: &[
+        "OrlopPrimaryMissing",
+        "OrlopApiErrors",
+        "OrlopCacheBypassed",
+        "OrlopTargetDown",
+        NOT_READY,
+    ],
     may_fire: &["OrlopApiSlow"],
+};
+pub(super) const STANDBY: Fault = Fault {
+    name: "stopped-standby",
+    fires: &["OrlopStandbyMissing", "OrlopTargetDown", NOT_READY],
+    may_fire: &[],
+};
+pub(super) const REPLAY: Fault = Fault {
+    name: "paused-replay",
+    fires: &["OrlopStandbyLagging"],
+    may_fire: &[],
+};
+pub(super) const STORE: Fault = Fault {
+    name: "stopped-backup-server",
+    fires: &[
+        "OrlopArchiveFailing",
+        "OrlopDataNotProtected",
+        "OrlopTargetDown",
+    ],
+    may_fire: &[],
+};
+pub(super) const VOLUME: Fault = Fault {
+    name: "nearly-full-volume",
+    fires: &["OrlopDatabaseVolumeNearlyFull"],
+    may_fire: &[],
 };
 pub(super) const QUERIES: Fault = Fault {
     name: "slow-queries",

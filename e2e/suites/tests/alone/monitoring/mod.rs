@@ -1,6 +1,7 @@
 //! The dashboards and the alerts of the chart, with a real Prometheus.
 
 mod chart;
+mod databases;
 mod discovery;
 mod faults;
 mod prometheus;
@@ -49,12 +50,19 @@ const SLOW_ORDERS: &str = "
 async fn every_panel_has_data_and_no_alert_fires_while_the_shop_is_used_and_released() -> Result<()>
 {
     in_namespace("panels", async |namespace| {
-        let shop = open_shop(namespace).await?;
+        let manifest = with(
+            document(SHOP)?,
+            "/spec/databases/0/postgres/standbys",
+            json!(1),
+        )?;
+        let manifest = with(manifest, "/spec/databases/0/backup", json!({}))?;
+        namespace.start(&manifest).await?;
+        let shop = Shop::open(namespace).await?;
         let (chart, prometheus) = monitor(namespace, LONG_RELEASE_SECS).await?;
         let since = Timestamp::now();
         under_load(&shop, async {
             let memory = "/spec/apis/0/resources/limits/memory";
-            let changed = with(document(SHOP)?, memory, json!("160Mi"))?;
+            let changed = with(manifest, memory, json!("160Mi"))?;
             namespace.apply(&changed).await?;
             observe_for(HEALTHY, "the shop under load, with a release of its API").await;
             releases_end(namespace).await?;

@@ -12,10 +12,12 @@ use anyhow::{Context as _, Result, ensure};
 use futures::future::join;
 use k8s_openapi::api::core::v1::Pod;
 use kube::{ResourceExt as _, api::ListParams};
+use orlop_crds::restore::RestorePhase;
 use orlop_suites::{
     Cache, Cluster, ClusterClient, JobQueue, Load, OPERATOR_NAMESPACE, Operator, ProxyClient,
-    RequestStream, Shop, TestNamespace, Visits, WAIT_MAX, document, figure_seconds, fixture,
-    in_namespace, observe_for, ready_object, with,
+    RequestStream, Shop, TestNamespace, Visits, WAIT_MAX,
+    database::{Database, Ledger},
+    document, figure_seconds, fixture, in_namespace, observe_for, ready_object, with,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -124,7 +126,33 @@ async fn upgrade(namespace: &TestNamespace, released: &Version, current: &Versio
     );
     manifests_still_work(namespace, released).await?;
     commands_still_work(namespace, released).await?;
+    let manifest = Box::pin(the_database_gets_standbys_and_a_backup(namespace, manifest)).await?;
+    shop.has_everything(&visits).await?;
     Box::pin(the_cache_gets_a_proxy_and_grows(namespace, manifest)).await
+}
+
+/// Returns the changed manifest. The rows then come from a backup of the old volume.
+async fn the_database_gets_standbys_and_a_backup(
+    namespace: &TestNamespace,
+    shop: Value,
+) -> Result<Value> {
+    let database = Database::of(namespace, "shop-db");
+    let ledger = Ledger::create(&database.connect("uri").await?).await?;
+    let access = database.access("uri").await?;
+    let writer = ledger.writer(access.clone());
+    let shop = with(shop, "/spec/databases/0/postgres/standbys", json!(2))?;
+    let shop = with(shop, "/spec/databases/0/backup", json!({}))?;
+    namespace.start(&shop).await?;
+    database.has_quorum(2).await?;
+    database.reports_protection("Available", "").await?;
+    database.kill_primary(&ledger).await?;
+    drop(writer);
+    database
+        .restore("newest", json!({}), RestorePhase::Succeeded)
+        .await?;
+    ledger.verify(&access).await?;
+    ready_object(namespace, &shop, WAIT_MAX).await?;
+    Ok(shop)
 }
 
 /// The caches of the first released commit have none.

@@ -62,6 +62,12 @@ impl Names<'_> {
         format!("{}-patroni", self.0)
     }
 
+    /// One of Patroni's ConfigMaps.
+    #[must_use]
+    pub fn patroni(self, suffix: &str) -> String {
+        format!("{}-{suffix}", self.scope())
+    }
+
     /// CronJob of the restore drill.
     pub(crate) fn drill(self) -> String {
         self.at_most(NAME_CHARS_MAX, "pg-drill")

@@ -73,12 +73,10 @@ impl State {
     }
 }
 
-fn name(pass: Pass<'_>, suffix: &str) -> String {
-    format!("{}-{suffix}", pass.names().scope())
-}
-
 fn annotation<'a>(pass: Pass<'a>, suffix: &str, key: &str) -> Option<&'a str> {
-    let config_map = pass.observed.get(Kind::ConfigMap, &name(pass, suffix))?;
+    let config_map = pass
+        .observed
+        .get(Kind::ConfigMap, &pass.names().patroni(suffix))?;
     let annotations = config_map.metadata().annotations.as_ref()?;
     annotations.get(key).map(String::as_str)
 }
@@ -86,7 +84,9 @@ fn annotation<'a>(pass: Pass<'a>, suffix: &str, key: &str) -> Option<&'a str> {
 /// Whether a ConfigMap is from before the Restore with this UID. It describes the replaced data.
 pub(super) fn is_older_than(pass: Pass<'_>, uid: &str) -> bool {
     CONFIG_MAPS.iter().any(|suffix| {
-        let exists = pass.observed.get(Kind::ConfigMap, &name(pass, suffix));
+        let exists = pass
+            .observed
+            .get(Kind::ConfigMap, &pass.names().patroni(suffix));
         exists.is_some() && annotation(pass, suffix, labels::RESTORE) != Some(uid)
     })
 }
@@ -128,7 +128,7 @@ pub(super) fn config_maps(
         let restore = restore.map(|uid| (labels::RESTORE, uid.to_owned()));
         let annotations = own.into_iter().chain(restore);
         // They say which volume has the newest data, so they stay as long as the volumes.
-        let mut metadata = pass.tier.metadata_beside_data(name(pass, suffix));
+        let mut metadata = pass.tier.metadata_beside_data(pass.names().patroni(suffix));
         let labels = metadata.labels.get_or_insert_default();
         labels.extend(selector(pass.tier));
         metadata.annotations = Some(annotations.map(|(key, it)| (key.to_owned(), it)).collect());
@@ -195,7 +195,7 @@ pub(super) fn beside_nodes(pass: Pass<'_>) -> [Object; 4] {
         resource_names,
         non_resource_urls: None,
     };
-    let config_maps = CONFIG_MAPS.map(|suffix| name(pass, suffix));
+    let config_maps = CONFIG_MAPS.map(|suffix| pass.names().patroni(suffix));
     let pods = Names::indices().map(|node| names.pod(node));
     let role = Role {
         metadata: metadata(),

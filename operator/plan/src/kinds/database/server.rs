@@ -195,7 +195,6 @@ impl Server<'_> {
         let name = ObjectName::new(Kind::Deployment, &self.name);
         let deployment = observed.deployment(&self.name);
         let cause = diagnosis::diagnose(deployment, &pods, &observed.events_of(&name), now);
-        let cause = cause.filter(|cause| cause.reason != Reason::ProbeFailing);
         let cause = cause.unwrap_or_else(|| Cause {
             reason: Reason::Starting,
             message: "the backup server is starting".to_owned(),

@@ -155,7 +155,7 @@ impl View<'_> {
             ),
             None if self.state.writer.is_some() && self.layout.primary.is_none() => (
                 Reason::Starting,
-                "no node is the primary; one that has all confirmed writes must start",
+                "the next primary is elected among the nodes that have all confirmed writes",
             ),
             None => (Reason::Starting, "the primary is starting"),
         };

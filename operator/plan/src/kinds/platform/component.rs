@@ -79,7 +79,10 @@ fn reported<'a>(
 /// An autoscaler or a backup that does not work. The component can be ready nevertheless.
 fn side_problem(status: &dyn CommonStatus) -> Option<String> {
     let scaling = status.condition(ConditionType::ScalingActive);
-    let condition = scaling.or_else(|| status.condition(ConditionType::DataProtected))?;
+    let protected = status.condition(ConditionType::DataProtected);
+    // The wait for the first backup is no problem.
+    let protected = protected.filter(|it| it.reason != Reason::Starting.as_str());
+    let condition = scaling.or(protected)?;
     (condition.status == "False").then(|| condition.message.clone())
 }
 

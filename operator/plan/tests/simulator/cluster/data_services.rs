@@ -87,6 +87,7 @@ impl DataServices {
     /// no longer due.
     pub(crate) fn perform(&mut self, api: &ApiServer, action: &Action) -> Result<(), ApiError> {
         match action {
+            Action::Postgres(task) => panic!("a database without backups gets {}", task.path),
             Action::RabbitMq(task) => {
                 let RabbitMqTask { source, action } = &**task;
                 let volume = volume_of_broker(api, source).ok_or(ApiError::Unclear("refused"))?;

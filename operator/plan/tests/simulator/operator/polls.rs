@@ -26,6 +26,8 @@ impl Polls {
     /// Polls these sources from now on. Returns their last answers.
     pub(super) fn snapshots(&mut self, sources: Sources, now: i64) -> Snapshots {
         let Sources {
+            // A database with one node and without backups needs no answer of its agent.
+            postgres: _,
             rabbitmq,
             valkey,
             workers,

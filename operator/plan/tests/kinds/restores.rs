@@ -1,0 +1,188 @@
+//! Restores and backups: what a DatabaseTier does for them, and what it reports.
+
+use k8s_openapi::api::batch::v1::JobCondition;
+use orlop_contract::postgres::{
+    BackupInfo, NodeState, Role, Space, StoreProblem, StoreStatus, restore_key,
+};
+use orlop_crds::{CommonStatus as _, ConditionType, Reason, database_tier::RestoreRecord};
+use orlop_plan::{Object, PostgresReading};
+use serde_json::{Value, json};
+
+use crate::{standbys::Nodes, tier::answer};
+
+impl Nodes {
+    fn add_restore(&mut self, phase: &Value) {
+        let recovery = json!({"backup": "20261122-000000F", "timeline": 1, "lastTimeline": 1});
+        let route = json!({"server": "server", "secretName": "keys", "recovery": recovery});
+        let restore = json!({
+            "apiVersion": "orlop.dev/v1alpha1", "kind": "Restore",
+            "metadata": {"name": "back", "uid": "uid-1"},
+            "spec": {"database": "hold"}, "status": {"phase": phase, "route": route},
+        });
+        self.simulation.observed.restores = vec![serde_json::from_value(restore).unwrap()];
+    }
+
+    /// Lets the primary and the backup server answer.
+    fn answer(&mut self, change: impl FnOnce(&mut NodeState, &mut StoreStatus)) {
+        let mut primary = NodeState {
+            role: Role::Primary,
+            has_archive: true,
+            ..NodeState::default()
+        };
+        let now = self.simulation.now;
+        let backup = BackupInfo {
+            label: "20261122-000000F".to_owned(),
+            ended_at: now,
+            bytes: 1,
+            request: None,
+        };
+        let mut store = StoreStatus {
+            is_read: true,
+            backups: vec![backup],
+            until: Some(now),
+            ..StoreStatus::default()
+        };
+        change(&mut primary, &mut store);
+        let reading = PostgresReading {
+            nodes: [(self.leader, primary)].into(),
+            store: Some(store),
+            answer: None,
+        };
+        self.simulation.observed.snapshots.postgres = Some(answer(reading, now));
+    }
+
+    fn end_job(&mut self, condition: &str) {
+        for object in &mut self.simulation.observed.children {
+            if let Object::Job(job) = object {
+                job.status.get_or_insert_default().conditions = Some(vec![JobCondition {
+                    type_: condition.to_owned(),
+                    status: "True".to_owned(),
+                    ..JobCondition::default()
+                }]);
+            }
+        }
+    }
+
+    fn record(&self) -> RestoreRecord {
+        self.simulation
+            .tier
+            .status
+            .clone()
+            .unwrap()
+            .restore
+            .unwrap()
+    }
+
+    /// A database whose node 1 is the primary, with the Job of a Restore.
+    fn replacing() -> Self {
+        let mut nodes = Self::settled(&json!({"postgres": {"standbys": 2}}));
+        nodes.leader = 1;
+        nodes.settle();
+        nodes.answer(|_, _| ());
+        nodes.add_restore(&json!("Accepted"));
+        assert_eq!(nodes.settle(), ["stop 0, stop 2", "stop 1", "job"]);
+        assert_eq!(nodes.simulation.ready().0, Reason::Restoring);
+        nodes
+    }
+}
+
+#[test]
+fn the_restored_node_starts_alone_and_without_the_state_of_patroni() {
+    let mut nodes = Nodes::replacing();
+    nodes.end_job("Complete");
+    assert_eq!(
+        nodes.settle(),
+        ["reset Patroni", "start 1", "start 0, start 2"]
+    );
+    assert_eq!(nodes.record().failure, None);
+    assert_eq!(nodes.simulation.ready().0, Reason::Available);
+}
+
+#[test]
+fn after_a_failed_or_deleted_restore_the_nodes_start_as_they_were() {
+    let ends: [fn(&mut Nodes); 2] = [
+        |nodes| nodes.end_job("Failed"),
+        |nodes| nodes.simulation.observed.restores.clear(),
+    ];
+    for end in ends {
+        let mut nodes = Nodes::replacing();
+        end(&mut nodes);
+        assert_eq!(nodes.settle(), ["start 0, start 1, start 2"]);
+        assert!(nodes.record().failure.is_some());
+    }
+}
+
+#[test]
+fn a_restore_from_which_the_data_comes_stops_nothing() {
+    let mut nodes = Nodes::settled(&json!({"postgres": {}}));
+    nodes.add_restore(&json!("Accepted"));
+    assert_eq!(
+        nodes.settle(),
+        [""; 0],
+        "it waits for the answer of the primary"
+    );
+    nodes.answer(|primary, _| primary.restores = vec![restore_key("harbour", "hold", "back")]);
+    assert_eq!(nodes.settle(), [""; 0]);
+    assert!(nodes.record().result.unwrap().contains("has run before"));
+}
+
+#[test]
+fn a_new_database_starts_only_with_the_data_of_its_restore() {
+    let mut nodes = Nodes::new(&json!({"postgres": {}}));
+    for (phase, reason) in [
+        (json!(null), Reason::Restoring),
+        (json!("Refused"), Reason::RestoreRefused),
+    ] {
+        nodes.add_restore(&phase);
+        assert_eq!(nodes.settle(), [""; 0]);
+        assert_eq!(nodes.simulation.ready().0, reason);
+    }
+    nodes.add_restore(&json!("Accepted"));
+    assert_eq!(nodes.settle(), ["job"]);
+    nodes.end_job("Complete");
+    assert_eq!(nodes.settle(), ["start 0"]);
+}
+
+#[test]
+fn the_condition_names_why_the_data_is_not_protected() {
+    type Change = fn(&mut NodeState, &mut StoreStatus);
+    let cases: [(Change, Reason, bool); 6] = [
+        (|_, _| (), Reason::Available, true),
+        (|_, it| it.backups.clear(), Reason::Starting, true),
+        (
+            |_, it| it.failure = Some("no".to_owned()),
+            Reason::BackupFailed,
+            true,
+        ),
+        (|_, it| it.space = Space::Full, Reason::DiskFull, true),
+        (
+            |it, _| it.is_archive_late = true,
+            Reason::ArchiveFailing,
+            false,
+        ),
+        (
+            |_, it| it.problem = Some(StoreProblem::EarlierDatabase),
+            Reason::DataConflict,
+            false,
+        ),
+    ];
+    for (change, reason, reaches_the_present) in cases {
+        let mut nodes = Nodes::settled(&json!({"postgres": {}, "backup": {}}));
+        let server = json!({
+            "metadata": {"name": "server", "labels": {"orlop.dev/role": "backup"}},
+            "status": {"conditions": [{"type": "Ready", "status": "True"}]},
+        });
+        nodes
+            .simulation
+            .observed
+            .pods
+            .push(serde_json::from_value(server).unwrap());
+        nodes.answer(change);
+        let status = nodes.simulation.plan().status;
+        let condition = status.condition(ConditionType::DataProtected).unwrap();
+        assert_eq!(condition.reason, reason.as_str(), "{}", condition.message);
+        assert!(status.is_ready(), "{reason}");
+        let until = status.backup.and_then(|backup| backup.reachable_until);
+        assert_eq!(until.is_none(), reaches_the_present, "{reason}");
+    }
+}
