@@ -6,7 +6,7 @@ mod small_volume;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use k8s_openapi::api::core::v1::{Pod, Secret};
+use k8s_openapi::api::core::v1::{ConfigMap, Pod, Secret};
 use kube::{
     ResourceExt as _,
     api::{DeleteParams, ListParams, Patch, PatchParams},
@@ -148,22 +148,26 @@ impl Database {
         ready_pods(&self.namespace, &selector).await
     }
 
-    /// Waits until a commit needs one of this number of standbys. This needs no operator.
+    /// Waits until each of this number of standbys can take over. This needs no operator.
     ///
     /// # Errors
     /// When this takes too long.
     pub async fn has_quorum(&self, standbys: usize) -> Result<()> {
-        let access = self.access("uri").await?;
+        let name = format!("{}-patroni-sync", self.name);
         eventually(WAIT_MAX, "all standbys confirm commits", async || {
-            let ready = self.pods("standby").await?.len();
-            ensure!(ready == standbys, "{ready} standbys are ready");
-            let client = connect(&access).await?;
-            let names = client
-                .query_one("show synchronous_standby_names", &[])
-                .await?;
-            let names: &str = names.try_get(0)?;
-            let count = names.matches(&self.name).count();
-            ensure!(names.starts_with("ANY 1") && count == standbys, "'{names}'");
+            let ready: Vec<_> = self
+                .pods("standby")
+                .await?
+                .iter()
+                .map(Pod::name_any)
+                .collect();
+            ensure!(ready.len() == standbys, "{ready:?} are ready");
+            let sync = self.namespace.api::<ConfigMap>().get(&name).await?;
+            let voters = sync.annotations().get("sync_standby");
+            ensure!(
+                voters == Some(&ready.join(",")),
+                "the voters are {voters:?}"
+            );
             Ok(())
         })
         .await

@@ -21,7 +21,7 @@ fn every_edit_of_the_objects_of_a_database_is_corrected() {
         "nodeSelector": {"disks": "fast"},
         "tolerations": [{"key": "dedicated", "operator": "Equal", "value": "data"}],
     });
-    Simulation::<DatabaseTier>::of("DatabaseTier", &spec).corrects_every_edit(7);
+    Simulation::<DatabaseTier>::of("DatabaseTier", &spec).corrects_every_edit(9);
 }
 
 #[test]

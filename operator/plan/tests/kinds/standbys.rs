@@ -23,7 +23,7 @@ pub(crate) struct Nodes {
 
 impl Nodes {
     pub(crate) fn new(spec: &Value) -> Self {
-        let mut simulation = Simulation::new(spec);
+        let mut simulation = Simulation::<DatabaseTier>::new(spec);
         "acme/orlop-postgres:1".clone_into(&mut simulation.images.postgres);
         Self {
             simulation,
@@ -249,7 +249,12 @@ fn standbys_leave_only_when_node_0_is_the_primary_again() {
     nodes.unready.clear();
     assert_eq!(
         nodes.settle(),
-        ["switch to 0", "stop 1, stop 2", "restart 0"]
+        [
+            "switch to 0",
+            "stop 1, stop 2",
+            "restart 0",
+            "reset Patroni"
+        ]
     );
     assert_eq!(nodes.simulation.ready().0, Reason::Available);
     assert_eq!(nodes.simulation.child(Kind::Role, "hold-patroni"), None);
@@ -271,7 +276,13 @@ fn a_database_that_is_created_again_without_standbys_gets_the_data_of_its_last_p
     let events = nodes.change(&json!({}));
     assert_eq!(
         events,
-        ["start 0, start 1", "switch to 0", "stop 1", "restart 0"]
+        [
+            "start 0, start 1",
+            "switch to 0",
+            "stop 1",
+            "restart 0",
+            "reset Patroni"
+        ]
     );
 }
 

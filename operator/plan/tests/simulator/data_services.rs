@@ -21,7 +21,7 @@ use crate::{
 #[test]
 fn an_application_with_all_kinds_becomes_ready() {
     let mut simulation = application_with_all_kinds();
-    for kind in PRIMARY {
+    for kind in kinds_of_applications() {
         let mut objects = simulation.api.list(Resource::Of(*kind));
         assert!(objects.next().is_some(), "there is no {kind}");
     }
@@ -32,7 +32,7 @@ fn an_application_with_all_kinds_becomes_ready() {
 #[test]
 fn a_new_owner_adopts_the_objects_of_a_deleted_one_and_their_pods_stay() {
     let begin = application_with_all_kinds();
-    let failures = PRIMARY.iter().filter_map(|kind| {
+    let failures = kinds_of_applications().filter_map(|kind| {
         let violation = replace_owner(&begin, *kind).err()?;
         Some(format!("{kind}: {}", violation.message))
     });
@@ -89,6 +89,11 @@ fn a_deleted_data_service_leaves_only_what_its_policy_keeps() {
     }
 }
 
+fn kinds_of_applications() -> impl Iterator<Item = &'static Kind> {
+    let tasks = [Kind::Backup, Kind::Restore];
+    PRIMARY.iter().filter(move |kind| !tasks.contains(kind))
+}
+
 fn application_with_all_kinds() -> Simulation {
     let mut simulation = Simulation::new(1, 1, 100);
     create_all_kinds(&mut simulation);
@@ -142,12 +147,14 @@ fn create(simulation: &mut Simulation, kind: Kind, spec: &Value) {
 
 /// Credentials by the name of their Secret, and the UIDs of all volume claims.
 fn data(simulation: &Simulation) -> BTreeMap<String, Value> {
-    let auth = format!("{STANDALONE}-auth");
+    let credentials = ["auth", "pg-keys"].map(|part| format!("{STANDALONE}-{part}"));
     let objects = simulation.api.all().map(|stored| &stored.body);
     let data = objects.filter_map(|body| {
         let value = match body.object()? {
             Object::PersistentVolumeClaim(claim) => json!(claim.metadata.uid),
-            Object::Secret(secret) if body.name() == auth => json!(secret.data),
+            Object::Secret(secret) if credentials.iter().any(|it| it == body.name()) => {
+                json!(secret.data)
+            }
             _ => return None,
         };
         Some((body.name().to_owned(), value))

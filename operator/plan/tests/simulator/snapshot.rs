@@ -159,7 +159,16 @@ fn normalise(value: &mut Value) {
 
 fn remove_history(status: &mut Value) {
     if let Value::Object(fields) = status {
-        fields.retain(|key, _| key != "command" && key != "previousRevision");
+        let history = ["command", "previousRevision", "unverifiedRevision"];
+        fields.retain(|key, _| !history.contains(&key.as_str()));
+    }
+    // Until the next release, a remark says that a NetworkPolicy kept the operator out of the last one.
+    let conditions = status.get_mut("conditions").and_then(Value::as_array_mut);
+    for condition in conditions.into_iter().flatten() {
+        let message = condition["message"].as_str().unwrap_or_default();
+        if let Some((start, _)) = message.split_once("; the operator could not connect") {
+            condition["message"] = start.to_owned().into();
+        }
     }
     if let Some(Value::Object(scaling)) = status.get_mut("scaling") {
         // It describes the time of the last decision.

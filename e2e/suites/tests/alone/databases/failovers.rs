@@ -13,32 +13,39 @@ use tokio::time::Instant;
 
 use super::{manifest, start};
 
-/// Kills of the primary. The operator is down during half of them.
+/// Kills of the primary with the operator, and as many without it.
 const KILLS: &str = "ORLOP_PRIMARY_KILLS";
 const OUTAGE: Duration = Duration::from_mins(1);
 /// This machine sends its requests through the node of this zone, which therefore cannot be cut.
 const OWN_ZONE: &str = "zone-1";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "takes twenty minutes: cargo xtask soak database"]
-async fn no_confirmed_write_is_lost_when_primaries_are_killed() -> Result<()> {
+#[ignore = "takes ten minutes: cargo xtask soak database"]
+async fn killed_primaries_lose_no_confirmed_write() -> Result<()> {
     in_namespace("killed-primaries", async |namespace| {
         let (database, ledger) = start(namespace, &manifest("database", 2, None)?).await?;
-        let access = database.access("uri").await?;
-        let _writers = [(); 2].map(|()| ledger.writer(access.clone()));
-        let half = soak_value(KILLS, 50_usize)?.div_ceil(2);
-        kill(&database, &ledger, half, "with-operator").await?;
-        without_operator(&namespace.cluster, async || {
-            kill(&database, &ledger, half, "without-operator").await
-        })
-        .await?;
+        kill(&database, &ledger, "with-operator").await?;
         database.has_nodes(3).await
     })
     .await
 }
 
-async fn kill(database: &Database, ledger: &Ledger, times: usize, case: &str) -> Result<()> {
-    let (access, mut pauses) = (database.access("uri").await?, Vec::new());
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes fifteen minutes: cargo xtask soak database"]
+async fn without_the_operator_standbys_take_over_with_every_confirmed_write() -> Result<()> {
+    in_namespace("no-operator", async |namespace| {
+        let (database, ledger) = start(namespace, &manifest("database", 2, None)?).await?;
+        let kills = async || kill(&database, &ledger, "without-operator").await;
+        without_operator(&namespace.cluster, kills).await?;
+        database.has_nodes(3).await
+    })
+    .await
+}
+
+async fn kill(database: &Database, ledger: &Ledger, case: &str) -> Result<()> {
+    let (access, times) = (database.access("uri").await?, soak_value(KILLS, 25_usize)?);
+    let _writers = [(); 2].map(|()| ledger.writer(access.clone()));
+    let mut pauses = Vec::new();
     for _ in 0..times {
         database.has_quorum(2).await?;
         pauses.push(database.kill_primary(ledger).await?);

@@ -29,7 +29,7 @@ pub(super) enum Turn {
 }
 
 impl Layout {
-    pub(super) fn of(pass: Pass<'_>, state: &State, stage: Stage<'_>) -> Self {
+    pub(super) fn of(pass: Pass<'_>, state: &State, restore: Stage<'_>) -> Self {
         let standbys = pass.postgres.standbys;
         let leader = state.leader.filter(|leader| pass.is_ready(*leader));
         let is_plain = pass.stateful_set(0).is_some_and(|set| {
@@ -40,7 +40,7 @@ impl Layout {
             pod.is_none_or(|pod| metadata::label(pod, SCOPE_LABEL).is_none())
         });
         let mut nodes = BTreeSet::from([0]);
-        nodes.extend(stage.node());
+        nodes.extend(restore.node());
         // A standby copies its data from a primary that runs with Patroni.
         let may_start = |node: &u8| state.writer.is_some() || pass.stateful_set(*node).is_some();
         nodes.extend((1..=standbys).filter(may_start));
@@ -58,7 +58,7 @@ impl Layout {
             nodes,
             has_patroni,
             primary: if has_patroni { state.leader } else { Some(0) },
-            running: stage.running(),
+            running: restore.running(),
         }
     }
 

@@ -197,7 +197,7 @@ pub(super) fn beside_nodes(pass: Pass<'_>) -> [Object; 4] {
     };
     let config_maps = CONFIG_MAPS.map(|suffix| pass.names().patroni(suffix));
     let pods = Names::indices().map(|node| names.pod(node));
-    let role = Role {
+    let rights = Role {
         metadata: metadata(),
         rules: Some(vec![
             // Patroni selects by labels, to which a Role cannot be limited.
@@ -232,5 +232,5 @@ pub(super) fn beside_nodes(pass: Pass<'_>) -> [Object; 4] {
         })),
         status: None,
     };
-    [account.into(), role.into(), binding.into(), budget.into()]
+    [account.into(), rights.into(), binding.into(), budget.into()]
 }

@@ -28,11 +28,11 @@ pub(super) fn plan(pass: Pass<'_>, now: Timestamp) -> Report<DatabaseTierStatus>
     let (observed, recorded) = (pass.observed, &pass.postgres.recorded);
     let snapshot = observed.snapshots.postgres.as_ref();
     let reading = snapshot.and_then(|snapshot| snapshot.recent(now));
-    let (state, stage) = (State::of(pass), Stage::of(pass));
-    let layout = Layout::of(pass, &state, stage);
+    let (election, stage) = (State::of(pass), Stage::of(pass));
+    let layout = Layout::of(pass, &election, stage);
     let view = View {
         pass,
-        state: &state,
+        state: &election,
         layout: &layout,
         stage,
         reading,
@@ -44,7 +44,7 @@ pub(super) fn plan(pass: Pass<'_>, now: Timestamp) -> Report<DatabaseTierStatus>
     let sets = builder.stateful_sets(&runner).into_iter().map(Object::from);
     let of_sets = Writes::new(sets.collect(), [], None::<&DatabaseTierStatus>, observed);
     let restarts = restarts::of(&of_sets, observed);
-    let turn = layout.turn(pass, &state, &restarts);
+    let turn = layout.turn(pass, &election, &restarts);
     let turn = turn.filter(|_| !is_restoring);
 
     let mut writes = writes(&view, &builder, &runner, turn);

@@ -55,6 +55,10 @@ impl<'a> Stage<'a> {
             .map(|record| (record, record.step))
         {
             Some((record, RestoreStep::Replacing)) => Self::Stopped(record),
+            // A new database must not start for the moment before it is stopped.
+            Some((record, RestoreStep::Stopping)) if pass.pod(record.node).is_none() => {
+                Self::Stopped(record)
+            }
             Some((record, RestoreStep::Starting)) if patroni::is_older_than(pass, &record.uid) => {
                 Self::Stopped(record)
             }

@@ -139,7 +139,10 @@ impl View<'_> {
 
     fn missing_node(&self) -> Option<RootCause> {
         let primary = self.layout.primary.filter(|node| self.is_running(*node));
-        let mut missing = (0..=self.pass.postgres.standbys).filter(|it| !self.is_running(*it));
+        // A standby can take over only when Patroni has recorded it as a voter.
+        let counts = |node: u8| Some(node) == primary || self.state.voters.contains(&node);
+        let nodes = 0..=self.pass.postgres.standbys;
+        let mut missing = nodes.filter(|it| !self.is_running(*it) || !counts(*it));
         let node = primary.map_or(Some(self.last_primary()), |_| missing.next())?;
         let failures = [node].into_iter().chain(missing);
         let failure = failures.filter_map(|node| self.failure(node));
@@ -183,12 +186,15 @@ impl View<'_> {
             Some(RestorePhase::Failed) => Reason::RestoreFailed,
             _ => Reason::Restoring,
         };
-        let mut cause = tier.cause(reason, detail);
-        cause.object = ObjectName::new(Kind::Restore, name).to_string();
-        if reason != Reason::Restoring {
-            cause.fix = "read its status, and replace it by a Restore that works".to_owned();
+        let fix = match reason {
+            Reason::Restoring => reason.fix(),
+            _ => "read its status, and replace it by a Restore that works",
+        };
+        RootCause {
+            object: ObjectName::new(Kind::Restore, name).to_string(),
+            fix: fix.to_owned(),
+            ..tier.cause(reason, detail)
         }
-        cause
     }
 
     fn restoring(&self, record: &RestoreRecord) -> RootCause {
