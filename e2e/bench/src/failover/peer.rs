@@ -19,17 +19,15 @@ pub(super) enum Fault {
     Killed,
     /// As with a node that has run out of memory.
     KilledForGood,
-    Drained,
 }
 
 impl Fault {
-    pub(super) const ALL: [Self; 3] = [Self::Killed, Self::KilledForGood, Self::Drained];
+    pub(super) const ALL: [Self; 2] = [Self::Killed, Self::KilledForGood];
 
     pub(super) const fn case(self) -> &'static str {
         match self {
             Self::Killed => "container killed, and restarted",
             Self::KilledForGood => "container killed, pod cannot return",
-            Self::Drained => "pod deleted on a cordoned node",
         }
     }
 }
@@ -146,10 +144,6 @@ impl Peer {
                 process::kill(&primary)?;
                 nodes.cordon(&node).await?;
                 delete(DeleteParams::default().grace_period(1)).await
-            }
-            Fault::Drained => {
-                nodes.cordon(&node).await?;
-                delete(DeleteParams::default()).await
             }
         };
         let pause = self.ledger.pause_around(strike).await;

@@ -59,6 +59,8 @@ pub struct NodeStatus {
 pub struct NodeState {
     pub role: Role,
     pub space: Space,
+    /// Whether the volume has no database.
+    pub is_empty: bool,
     /// Whether the node sends its log to a backup server.
     pub has_archive: bool,
     /// Whether a part of the log has waited too long for the archive.

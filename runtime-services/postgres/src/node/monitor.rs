@@ -187,6 +187,7 @@ fn publish(node: &Node, reading: Reading) -> Result<()> {
     node.status.send_modify(|NodeStatus { state, figures }| {
         state.role = reading.role;
         state.space = usage.space();
+        state.is_empty = !node.volume.has_data();
         state.has_archive = node.config.backup_host.is_some();
         state.is_archive_late = waiting.is_late();
         state.old_data = old_data;

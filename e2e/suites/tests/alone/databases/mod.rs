@@ -2,6 +2,7 @@
 
 mod bucket;
 mod changes;
+mod disasters;
 mod failovers;
 mod faults;
 mod reads;
@@ -24,6 +25,14 @@ fn manifest(name: &str, standbys: u8, backup: Option<Value>) -> Result<Value> {
         manifest["spec"]["backup"] = backup;
     }
     Ok(manifest)
+}
+
+/// Manifest of the Backup `manual`.
+fn backup() -> Value {
+    json!({
+        "apiVersion": "orlop.dev/v1alpha1", "kind": "Backup",
+        "metadata": {"name": "manual"}, "spec": {"database": "database"},
+    })
 }
 
 /// Starts a database with the name `database`, and writes its first rows.

@@ -161,11 +161,7 @@ async fn points_backups_and_replaced_data_come_back_and_no_restore_runs_twice() 
         let (database, ledger) =
             start(namespace, &manifest("database", 0, Some(json!({})))?).await?;
         let access = database.access("uri").await?;
-        let backup = json!({
-            "apiVersion": "orlop.dev/v1alpha1", "kind": "Backup",
-            "metadata": {"name": "manual"}, "spec": {"database": "database"},
-        });
-        namespace.start(&backup).await?;
+        namespace.start(&super::backup()).await?;
         let at_backup = ledger.idle_moment();
         let at_point = ledger.write_some(&access).await?;
         let client = database.connect("uri").await?;

@@ -4,7 +4,7 @@ use std::fs;
 
 use anyhow::{Context as _, Result};
 use orlop_suites::{
-    database::{Database, SmallVolume, connect, socket_of},
+    database::{Database, Ledger, SmallVolume, connect, socket_of},
     fixture, in_namespace,
     process::Paused,
 };
@@ -23,29 +23,26 @@ async fn alerts_fire_while_a_standby_or_the_backup_server_falls_behind() -> Resu
         let mut manifest = fixture("database")?;
         manifest["spec"]["postgres"]["standbys"] = json!(1);
         manifest["spec"]["postgres"]["storage"] = json!("2Gi");
+        manifest["spec"]["postgres"]["parameters"] = json!({"max_standby_streaming_delay": "-1"});
         manifest["spec"]["backup"] = json!({});
         namespace.start(&manifest).await?;
         let database = Database::of(namespace, "database");
         database.reports_protection("Available", "").await?;
         let (_, prometheus) = monitor(namespace, LONG_RELEASE_SECS).await?;
 
+        // A query on the standby keeps it from replaying the lock.
+        let primary = database.connect("uri").await?;
+        Ledger::create(&primary).await?;
         let standby = database.pods("standby").await?.pop();
         let standby = connect(&socket_of(&standby.context("there is no standby")?)?).await?;
         let lag = async {
-            standby
-                .batch_execute("set role postgres; select pg_wal_replay_pause()")
+            standby.batch_execute("begin; select from ledger").await?;
+            primary
+                .batch_execute("begin; lock table ledger; commit")
                 .await?;
-            Ok(database
-                .connect("uri")
-                .await?
-                .batch_execute(MUCH_LOG)
-                .await?)
+            Ok(primary.batch_execute(MUCH_LOG).await?)
         };
-        let resume = async |()| {
-            Ok(standby
-                .batch_execute("select pg_wal_replay_resume()")
-                .await?)
-        };
+        let resume = async |()| Ok(standby.batch_execute("commit").await?);
         faults::REPLAY
             .check(namespace, &prometheus, lag, resume)
             .await?;

@@ -116,9 +116,16 @@ impl<'a> Protection<'a> {
         is_empty.then(|| server.cause(Reason::Starting, message))
     }
 
-    /// The failure of the last drill that has ended.
+    /// Why a drill cannot start, or the failure of the last one that has ended.
     fn failed_drill(&self) -> Option<RootCause> {
         let observed = self.backups.pass.observed;
+        let component = &self.backups.pass.tier.component;
+        for job in self.backups.drills().filter(|job| !job::is_finished(job)) {
+            let cause = job::blocking_cause(job, observed, self.now);
+            if let Some(cause) = cause.filter(|it| !it.reason.is_transient()) {
+                return Some(cause.at(component, &job::name(job)));
+            }
+        }
         let ended = self.backups.drills().filter(|job| job::is_finished(job));
         let last = ended.max_by_key(|job| &job.metadata.creation_timestamp)?;
         let clause = job::result(last, observed)?.err()?;
@@ -127,7 +134,6 @@ impl<'a> Protection<'a> {
             None => format!("the drill {clause}"),
         };
         let reason = Reason::RestoreFailed;
-        let component = &self.backups.pass.tier.component;
         Some(Cause { reason, message }.at(component, &job::name(last)))
     }
 }

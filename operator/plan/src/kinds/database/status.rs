@@ -1,7 +1,7 @@
 //! Status of a database with nodes: its state, its root cause and its address.
 
 use jiff::Timestamp;
-use orlop_contract::postgres::{DATABASE, NodeState, PORT, Role, Space};
+use orlop_contract::postgres::{DATABASE, NodeState, PORT, Role, SCOPE_LABEL, Space};
 use orlop_crds::{
     BindingReference, CommonStatus as _, ConditionType, DatabaseTierStatus, Reason, Restore,
     RootCause,
@@ -72,7 +72,10 @@ impl View<'_> {
     pub(super) fn readiness(&self, turn: Option<Turn>, is_changing: bool) -> Option<Readiness> {
         let (pass, postgres) = (self.pass, self.pass.postgres);
         let cause = match self.stage {
-            Stage::Serving => self.full_volume().or_else(|| self.missing_node()),
+            Stage::Serving => self
+                .full_volume()
+                .or_else(|| self.lost_volumes())
+                .or_else(|| self.missing_node()),
             Stage::Held(restore) => Some(self.held(restore)),
             Stage::Alone(record) | Stage::Stopped(record) => Some(self.restoring(record)),
         };
@@ -125,6 +128,21 @@ impl View<'_> {
         Some(RootCause {
             fix: "raise `postgres.storage`".to_owned(),
             ..self.at_node(*node, Cause { reason, message })
+        })
+    }
+
+    /// Patroni waits for ever for the data that its ConfigMaps describe.
+    fn lost_volumes(&self) -> Option<RootCause> {
+        let (reading, scope) = (self.reading?, self.pass.names().scope());
+        let is_empty = |node| reading.nodes.get(node).is_some_and(|it| it.is_empty);
+        let is_lost = self.state.writer.is_some() && self.layout.nodes.iter().all(is_empty);
+        let detail = "the database has run before, but all its volumes are empty";
+        (is_lost && self.layout.has_patroni).then(|| RootCause {
+            fix: format!(
+                "create a Restore, or start without data by `kubectl delete configmap,pod -l \
+                 {SCOPE_LABEL}={scope}`"
+            ),
+            ..self.pass.tier.cause(Reason::DataConflict, detail)
         })
     }
 
@@ -188,7 +206,7 @@ impl View<'_> {
         };
         let fix = match reason {
             Reason::Restoring => reason.fix(),
-            _ => "read its status, and replace it by a Restore that works",
+            _ => "read its status, then replace it by a Restore that works, or delete it",
         };
         RootCause {
             object: ObjectName::new(Kind::Restore, name).to_string(),

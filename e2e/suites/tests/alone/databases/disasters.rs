@@ -1,0 +1,78 @@
+//! The ways back that `docs/databases.md` describes for lost pods, ConfigMaps and volumes.
+
+use anyhow::Result;
+use kube::ResourceExt as _;
+use orlop_crds::restore::RestorePhase::Succeeded;
+use orlop_suites::{WAIT_MAX, database::Database, in_namespace, wait_for_reason};
+use serde_json::json;
+
+use super::{backup, manifest, start};
+
+const NODES: &str = "--selector=orlop.dev/patroni";
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes minutes: cargo xtask soak database"]
+async fn a_database_with_standbys_returns_after_the_loss_of_pods_config_maps_and_volumes()
+-> Result<()> {
+    in_namespace("disasters", async |namespace| {
+        let manifest = manifest("database", 1, Some(json!({})))?;
+        let (database, ledger) = start(namespace, &manifest).await?;
+        let access = database.access("uri").await?;
+        let is_whole = async || {
+            database.has_quorum(1).await?;
+            database.has_nodes(2).await?;
+            ledger.write_some(&access).await?;
+            ledger.verify(&access).await.map(drop)
+        };
+        delete(&database, &["configmap", NODES]).await?;
+        is_whole().await?;
+        delete(&database, &["pod", NODES, "--grace-period=1"]).await?;
+        is_whole().await?;
+        lose_volumes(&database, &[&database.primary().await?.name_any()]).await?;
+        is_whole().await?;
+
+        // The Backup waits until the archive has all earlier changes.
+        namespace.start(&backup()).await?;
+        lose_volumes(&database, &["database-0", "database-pg1-0"]).await?;
+        wait_for_reason(namespace, &manifest, "DataConflict", &["Restore"], WAIT_MAX).await?;
+        database.restore("newest", json!({}), Succeeded).await?;
+        is_whole().await
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes minutes: cargo xtask soak database"]
+async fn a_single_node_that_has_lost_its_volume_keeps_its_backups_and_gets_them_back() -> Result<()>
+{
+    in_namespace("lost-volume", async |namespace| {
+        let (database, ledger) =
+            start(namespace, &manifest("database", 0, Some(json!({})))?).await?;
+        namespace.start(&backup()).await?;
+        lose_volumes(&database, &["database-0"]).await?;
+        database
+            .reports_protection("DataConflict", "earlier database")
+            .await?;
+        database.restore("newest", json!({}), Succeeded).await?;
+        ledger.verify(&database.access("uri").await?).await?;
+        database.reports_protection("Available", "").await
+    })
+    .await
+}
+
+async fn lose_volumes(database: &Database, pods: &[&str]) -> Result<()> {
+    let claims: Vec<_> = pods.iter().map(|pod| format!("pvc/data-{pod}")).collect();
+    let claims: Vec<_> = claims.iter().map(String::as_str).collect();
+    delete(database, &[&claims[..], &["--wait=false"]].concat()).await?;
+    delete(database, &[&["pod", "--grace-period=1"], pods].concat()).await
+}
+
+async fn delete(database: &Database, arguments: &[&str]) -> Result<()> {
+    let namespace = &database.namespace;
+    let delete = ["delete", "--namespace", namespace.name()];
+    namespace
+        .cluster
+        .kubectl(&[&delete, arguments].concat())
+        .await
+        .map(drop)
+}
