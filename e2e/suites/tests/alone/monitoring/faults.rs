@@ -47,7 +47,8 @@ pub(super) const DATABASE: Fault = Fault {
         "OrlopTargetDown",
         NOT_READY,
     ],
-    may_fire: &["OrlopApiSlow"],
+    // An event that is in the outbox when the database stops waits until it continues.
+    may_fire: &["OrlopApiSlow", "OrlopEventsDelayed"],
 };
 pub(super) const STANDBY: Fault = Fault {
     name: "stopped-standby",
