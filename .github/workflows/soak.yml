@@ -17,6 +17,7 @@ jobs:
       matrix:
         # A test of xtask compares this list with the names of `cargo xtask soak`.
         name:
+        - api
         - cache
         - complete
         - database

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Api, BrokerTierSpec, CacheTierSpec, DatabaseTierSpec, Reason, RootCause, WorkerPoolSpec,
-    edge::{Edge, Route},
+    edge::{Edge, RatePer, Route},
     pod::{ContainerOptions, ServiceTemplate},
     release::ReleaseStrategy,
     rules,
@@ -113,6 +113,16 @@ impl AppPlatformSpec {
         let of_services = self.services.iter().flat_map(|service| &service.routes);
         let of_apis = self.apis.iter().flat_map(|api| &api.routes);
         of_services.chain(of_apis).next().is_some()
+    }
+
+    /// Whether a limit counts the requests of each client, and so needs its address.
+    #[must_use]
+    pub fn counts_clients(&self) -> bool {
+        let of_services = self.services.iter().flat_map(|service| &service.routes);
+        let routes = of_services.chain(self.apis.iter().flat_map(|api| &api.routes));
+        let mut limits = routes.filter_map(|route| route.rate_limit.as_ref());
+        limits.any(|limit| limit.per != Some(RatePer::Route))
+            || self.apis.iter().any(|it| it.api.counts_clients())
     }
 }
 

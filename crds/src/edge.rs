@@ -59,6 +59,41 @@ pub struct Route {
     /// component apply.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cdn: Option<Cdn>,
+    /// Limit on the rate of requests. Further ones get the status 429. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rate_limit: Option<RateLimit>,
+}
+
+/// Limit on the rate of a route's requests. Each replica of the edge counts on its own.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RateLimit {
+    /// Number of requests in a minute, in the long run.
+    #[schemars(range(min = 1, max = 1_000_000))]
+    pub per_minute: i32,
+    /// Number of requests that can come at once. Default: `perMinute`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 1_000_000))]
+    pub burst: Option<i32>,
+    /// `Client`: each address has its own count. `Route`: all requests share one. Default: `Client`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub per: Option<RatePer>,
+}
+
+impl RateLimit {
+    #[must_use]
+    pub fn burst(&self) -> i32 {
+        self.burst.unwrap_or(self.per_minute)
+    }
+}
+
+/// Who has a count of their own.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub enum RatePer {
+    #[default]
+    Client,
+    Route,
 }
 
 impl Route {
@@ -115,7 +150,7 @@ pub enum Buffering {
 }
 
 /// Access for web pages from other origins (CORS). The edge answers the preflight requests of
-/// browsers, and pages can read the response headers `ETag`, `Link` and `Location`.
+/// browsers, and pages can read `ETag`, `Link`, `Location` and the headers of rate limits.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = [{

@@ -13,7 +13,7 @@ pub(crate) const LABEL: &str = "^[a-z]([-a-z0-9]*[a-z0-9])?$";
 /// RFC 1123 label: namespaces.
 pub const NAMESPACE: &str = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
 /// RFC 1123 subdomain: Secrets, ConfigMaps, ServiceAccounts.
-pub const SUBDOMAIN: &str = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$";
+pub const SUBDOMAIN: &str = orlop_contract::SUBDOMAIN;
 /// Name of an environment variable: `IsEnvVarName` of apimachinery.
 pub(crate) const ENV_NAME: &str = "^(\\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$";
 /// Field of a pod that an environment variable can have, as the API documents `fieldRef`.
@@ -27,7 +27,7 @@ pub(crate) const DATA_KEY: &str = "^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$";
 /// Image reference without white space. The registry checks the rest.
 pub(crate) const IMAGE: &str = "^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$";
 /// Absolute URL path of unreserved characters, which need no quoting in a proxy's configuration.
-pub(crate) const URL_PATH: &str = "^/[-a-zA-Z0-9._~/]*$";
+pub(crate) const URL_PATH: &str = orlop_contract::URL_PATH;
 /// Absolute URL path with an optional query, which Orlop or the kubelet requests.
 pub(crate) const REQUEST_TARGET: &str = "^/[-a-zA-Z0-9._~/%:@,+=&?]*$";
 /// Absolute path in a container.
@@ -422,6 +422,11 @@ pub fn pattern_meaning(pattern: &str) -> Option<&'static str> {
         types::COLUMN_NAME => "lowercase letters, digits and underscores, starting with a letter",
         types::ENUM_VALUE => {
             "letters, digits, dots, underscores and dashes, starting with a letter or digit"
+        }
+        types::SIGNS => "visible ASCII characters without spaces",
+        types::FIELD_PATH => "a field, or up to three relations and a field with dots between them",
+        orlop_contract::api::ISSUER_URL => {
+            "an address such as https://login.example.com/realms/shop"
         }
         QUALIFIED_NAME => {
             "a label key: up to 63 letters, digits, '-', '_' and '.', with an optional DNS name and '/' before it"

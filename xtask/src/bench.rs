@@ -12,7 +12,7 @@ use crate::arguments::{Help, Verb, choose};
 use crate::cargo::{self, Profile};
 use crate::cluster::{Layout, images, packages};
 use crate::progress::{Progress, print_result};
-use crate::{cache, command, folder, generate, go, soak, up, workspace};
+use crate::{api, cache, command, folder, generate, go, soak, up, workspace};
 
 /// A hundred releases with each tool take about half an hour on two idle cores.
 const LIMIT: Duration = Duration::from_hours(3);
@@ -23,6 +23,10 @@ pub(crate) const VERB: Verb = Verb {
     help: Some(Help {
         usage: "<NAME> [--release] [--publish] [-- OPTION...]",
         arguments: &[
+            (
+                "api",
+                "The API beside axum, Express and PostGraphile, on loopback; takes no options",
+            ),
             (
                 "cache",
                 "The cache proxy beside nutcracker, on loopback; takes no options",
@@ -119,13 +123,15 @@ const RELEASE: Comparison = Comparison {
 /// A name on the command line.
 #[derive(Clone, Copy)]
 enum Benchmark {
-    Cache,
+    /// Runs without Kubernetes, and takes no options.
+    Local(fn() -> anyhow::Result<()>),
     Comparison(Comparison),
     Reshard,
 }
 
-const BENCHMARKS: [(&str, Benchmark); 5] = [
-    ("cache", Benchmark::Cache),
+const BENCHMARKS: [(&str, Benchmark); 6] = [
+    ("api", Benchmark::Local(api::bench)),
+    ("cache", Benchmark::Local(cache::bench)),
     (EDGE.name, Benchmark::Comparison(EDGE)),
     (FAILOVER.name, Benchmark::Comparison(FAILOVER)),
     (RELEASE.name, Benchmark::Comparison(RELEASE)),
@@ -134,7 +140,7 @@ const BENCHMARKS: [(&str, Benchmark); 5] = [
 
 /// A benchmark with the options that it takes.
 enum Args {
-    Cache,
+    Local(fn() -> anyhow::Result<()>),
     Comparison {
         comparison: Comparison,
         publish: bool,
@@ -161,13 +167,13 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
         }
     }
     match benchmark.ok_or("missing argument <NAME>")? {
-        Benchmark::Cache | Benchmark::Comparison(_) if images.is_some() => {
+        Benchmark::Local(_) | Benchmark::Comparison(_) if images.is_some() => {
             Err("only `reshard` takes --release".into())
         }
-        Benchmark::Cache | Benchmark::Reshard if publish || !options.is_empty() => {
+        Benchmark::Local(_) | Benchmark::Reshard if publish || !options.is_empty() => {
             Err("only `edge`, `failover` and `release` take --publish and further options".into())
         }
-        Benchmark::Cache => Ok(Args::Cache),
+        Benchmark::Local(run) => Ok(Args::Local(run)),
         Benchmark::Comparison(comparison) => Ok(Args::Comparison {
             comparison,
             publish,
@@ -179,7 +185,7 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
 
 fn run(args: Args) -> anyhow::Result<()> {
     match args {
-        Args::Cache => cache::bench(),
+        Args::Local(run) => run(),
         Args::Comparison {
             comparison,
             publish,
@@ -242,7 +248,7 @@ mod tests {
 
     #[test]
     fn each_benchmark_takes_only_its_own_options() {
-        assert!(matches!(parsed(&["cache"]), Ok(Args::Cache)));
+        assert!(matches!(parsed(&["cache"]), Ok(Args::Local(_))));
         let installed = parsed(&["reshard"]);
         assert!(matches!(installed, Ok(Args::Reshard { images: None })));
         let optimised = parsed(&["reshard", "--release"]);

@@ -1,5 +1,6 @@
 //! `cargo xtask COMMAND`: the project's commands. Each command has a file of its own.
 
+mod api;
 mod arguments;
 mod bench;
 mod build_images;

@@ -19,7 +19,7 @@ use crate::test::{
     AT_ONCE, Job, Needs, Pool, Priority, Programs, Report, disruptions_of_broker, runs_alone,
     with_kubeconfig, with_services,
 };
-use crate::{cache, cargo, conda, delivery, released, up, workspace};
+use crate::{api, cache, cargo, conda, delivery, released, up, workspace};
 
 /// For one test. The longest ones take some hours.
 const LIMIT: Duration = Duration::from_hours(12);
@@ -30,6 +30,10 @@ pub(crate) const VERB: Verb = Verb {
     help: Some(Help {
         usage: "<NAME> [--from COMMIT]",
         arguments: &[
+            (
+                "api",
+                "The API with client libraries, generators and conformance suites",
+            ),
             (
                 "cache",
                 "The cache proxy with client libraries and a long history",
@@ -97,6 +101,7 @@ pub(crate) const VERB: Verb = Verb {
     run: |parser| {
         let (kind, commits) = parse(parser)?;
         Ok(match kind {
+            Kind::Api => api::soak(),
             Kind::Cache => cache::soak(),
             Kind::Tests(soak) => run(soak, "", soak.prepare),
             Kind::Upgrade => upgrade(&commits),
@@ -126,6 +131,7 @@ fn parse(mut parser: Parser) -> Result<(Kind, Vec<&'static str>), Error> {
 
 #[derive(Clone, Copy)]
 enum Kind {
+    Api,
     Cache,
     Tests(&'static Soak),
     Upgrade,
@@ -149,7 +155,8 @@ struct Soak {
 
 type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
 
-const SOAKS: [(&str, Kind); 16] = [
+const SOAKS: [(&str, Kind); 17] = [
+    ("api", Kind::Api),
     ("cache", Kind::Cache),
     ("complete", Kind::Tests(&COMPLETE)),
     ("database", Kind::Tests(&DATABASE)),

@@ -97,6 +97,9 @@ pub(crate) enum Verb {
     /// Show, back up and restore databases, move their primaries, and connect to them
     #[command(subcommand, after_help = crate::db::HELP)]
     Db(crate::db::Verb),
+    /// Generate a typed client of an API, or print its description, without a cluster
+    #[command(subcommand)]
+    Client(crate::client::Verb),
     /// Show queues and their messages, and put failed jobs back
     #[command(subcommand, after_help = QUEUE_HELP)]
     Queue(Queue),

@@ -4,7 +4,8 @@
 //! without a cluster. `plan` runs the same engine over the objects of a cluster. `apply`, `status`, `why`
 //! and `release` show what the operator reports. `queue` shows and moves messages of brokers.
 //! `cache` shows the nodes and the hot keys of caches, and asks for failovers. `job` starts jobs and
-//! lists their runs. `db` shows, backs up and restores databases, and connects to them.
+//! lists their runs. `db` shows, backs up and restores databases, and connects to them. `client` generates
+//! what the clients of an API need.
 //!
 //! Results go to standard output, everything else to standard error. Scripts can rely on the exit codes:
 //! see [`Failure`].
@@ -12,6 +13,7 @@
 mod apply;
 mod args;
 mod cache;
+mod client;
 mod cluster;
 mod db;
 mod encoding;
@@ -74,6 +76,7 @@ fn run(args: Args) -> Result<ExitCode, Failure> {
         Verb::Db(verb) => return cluster::block_on(db::run(&verb, connection)),
         Verb::Init(init) => init::run(&init),
         Verb::Render(render) => render::run(&render, connection),
+        Verb::Client(verb) => client::run(&verb),
         Verb::Apply(apply) => cluster::block_on(apply::run(&apply, connection)),
         Verb::Status(status) => cluster::block_on(status::run(&status, connection)),
         Verb::Why(why) => cluster::block_on(why::run(&why, connection)),

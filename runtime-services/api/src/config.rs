@@ -11,7 +11,7 @@ use orlop_contract::{
 use orlop_telemetry::logs;
 use thiserror::Error;
 
-/// Serves declared types as a REST API and stores their objects in PostgreSQL.
+/// Serves declared types with REST and GraphQL, and stores their objects in PostgreSQL.
 // Does not implement Debug because URLs contain passwords.
 #[derive(Parser)]
 #[command(version)]
@@ -46,6 +46,12 @@ pub struct Args {
     /// Token for that endpoint.
     #[arg(long, env = api::PURGE_TOKEN, hide_env_values = true)]
     pub purge_token: Option<String>,
+    /// Email address of the first administrator.
+    #[arg(long, env = api::ADMINISTRATOR_EMAIL, hide_env_values = true)]
+    pub administrator_email: Option<String>,
+    /// Password of the first administrator.
+    #[arg(long, env = api::ADMINISTRATOR_PASSWORD, hide_env_values = true)]
+    pub administrator_password: Option<String>,
     /// Format of the log.
     #[arg(long, value_enum, default_value_t = logs::Format::Json)]
     pub log_format: logs::Format,
@@ -55,7 +61,7 @@ pub struct Args {
     pub log: String,
 }
 
-/// Addresses to listen on, and URLs of the servers that the service uses.
+/// Addresses to listen on, URLs of the servers that the service uses, and other secret values.
 #[derive(Clone)]
 pub struct Addresses {
     pub api: SocketAddr,
@@ -67,12 +73,23 @@ pub struct Addresses {
     pub amqp_url: Option<String>,
     pub purge_url: Option<String>,
     pub purge_token: Option<String>,
+    pub administrator: Option<Administrator>,
+}
+
+/// The first of the API's own users.
+#[derive(Clone)]
+pub struct Administrator {
+    pub email: String,
+    pub password: String,
 }
 
 impl Args {
     #[must_use]
     pub fn addresses(&self) -> Addresses {
+        let email = self.administrator_email.clone();
+        let administrator = email.zip(self.administrator_password.clone());
         Addresses {
+            administrator: administrator.map(|(email, password)| Administrator { email, password }),
             api: self.listen,
             health: self.listen_health,
             database: self.database_url.clone(),

@@ -1,23 +1,32 @@
-//! API runtime: serves declared types as a REST API and stores their objects in PostgreSQL.
+//! API runtime: serves declared types with REST and GraphQL, and stores their objects in PostgreSQL.
 //!
-//! `request` turns a request into checked values, and `sql` turns these into one statement with
-//! parameters. Both do no IO. `store` runs the statement, `http` writes the response, and `service`
-//! starts and stops all parts.
+//! `auth` finds the caller of a request, and `limits` counts it. `request` or `graphql` turns it into
+//! checked values, to which `access` adds the caller's rules. `sql` turns these into one statement
+//! with parameters. `store` runs the statement, `http` writes the response, and `service` starts and
+//! stops all parts.
 
+mod access;
+mod auth;
 pub mod cache;
 mod cdn;
 pub mod config;
 pub mod events;
 #[cfg(test)]
 mod fixture;
+mod graphql;
 mod http;
+mod limits;
 mod member;
 mod metrics;
-mod openapi;
+mod outbound;
+mod predicate;
+mod problem;
 mod request;
+mod selection;
 mod service;
 mod sql;
 mod store;
 mod value;
+mod writes;
 
 pub use service::Service;

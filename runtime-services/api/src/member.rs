@@ -1,6 +1,6 @@
 //! Members of an object in JSON, with their columns in SQL.
 
-use orlop_contract::types::{Entity, Kind, System};
+use orlop_contract::types::{Column, Entity, Kind, System};
 
 use crate::sql::key_prefix;
 
@@ -19,35 +19,41 @@ pub(crate) struct Member {
 
 /// All members: first those that every type has, then the declared ones.
 pub(crate) fn all(entity: &Entity) -> impl Iterator<Item = Member> {
-    let declared = entity.columns.iter().map(|column| Member {
+    those(entity, |_| true)
+}
+
+/// Like [`all`], but only with some of the declared members.
+pub(crate) fn those(
+    entity: &Entity,
+    keep: impl Fn(&Column) -> bool,
+) -> impl Iterator<Item = Member> {
+    let kept = entity.columns.iter().filter(move |column| keep(column));
+    let kept = kept.map(|column| declared(entity, column));
+    System::ALL.into_iter().map(system).chain(kept)
+}
+
+/// Finds a member by its name in JSON.
+pub(crate) fn named(entity: &Entity, name: &str) -> Option<Member> {
+    let column = entity.column(name).map(|column| declared(entity, column));
+    column.or_else(|| System::by_name(name).map(system))
+}
+
+fn declared(entity: &Entity, column: &Column) -> Member {
+    Member {
         name: column.name.clone(),
         column: column.column.clone(),
         kind: column.kind.clone(),
         nullable: column.optional,
         key_prefix: key_prefix::of_column(entity, column),
-    });
-    System::ALL.into_iter().map(system).chain(declared)
-}
-
-/// Finds a member by its name in JSON.
-pub(crate) fn named(entity: &Entity, name: &str) -> Option<Member> {
-    all(entity).find(|member| member.name == name)
+    }
 }
 
 /// Member that every type has.
 pub(crate) fn system(system: System) -> Member {
-    let kind = match system {
-        System::Id => Kind::Uuid,
-        System::CreatedAt | System::UpdatedAt => Kind::Timestamp,
-        System::Version => Kind::Int {
-            min: 1,
-            max: i64::MAX,
-        },
-    };
     Member {
         name: system.name().to_owned(),
         column: system.column().to_owned(),
-        kind,
+        kind: system.kind(),
         nullable: false,
         key_prefix: None,
     }

@@ -11,13 +11,18 @@ use tokio::{net::TcpListener, time::timeout};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
+    access::Policy,
+    auth::{self, Auth},
     cache::{self, Cache},
     cdn::{self, Purger},
-    config::{Addresses, Config},
+    config::{Addresses, Administrator, Config},
     events::{self, Relay},
-    http::{self, Api},
+    graphql::Graphql,
+    http::{self, Api, Components},
+    limits::Limiter,
     metrics::Metrics,
     store::{Servers, Store, idempotency, migrate, pool},
+    writes::Writes,
 };
 
 /// Database connections for background work, so that requests cannot use them up: the cache monitor
@@ -36,7 +41,63 @@ pub struct Service {
     cache: Cache,
     relay: Option<Relay>,
     purger: Option<Purger>,
+    requests: Requests,
+}
+
+/// What only requests need.
+struct Requests {
+    graphql: Option<Graphql>,
+    limiter: Limiter,
+    administrator: Option<Administrator>,
     metrics: Metrics,
+    auth_metrics: auth::Metrics,
+}
+
+impl Requests {
+    fn new(
+        config: &Config,
+        addresses: &Addresses,
+        registry: &mut Registry,
+    ) -> anyhow::Result<Self> {
+        let has_rates = !config.settings.limits.rates.is_empty();
+        let cache = if has_rates {
+            cache_address(addresses)?
+        } else {
+            None
+        };
+        Ok(Self {
+            graphql: Graphql::new(config, registry)?,
+            limiter: Limiter::new(&config.settings, cache, registry),
+            administrator: addresses.administrator.clone(),
+            metrics: Metrics::register(registry),
+            auth_metrics: auth::Metrics::register(registry),
+        })
+    }
+
+    /// The tables must exist.
+    async fn start(self, config: &Config, writes: Writes) -> anyhow::Result<Api> {
+        let settings = &config.settings;
+        let policy = Arc::new(Policy::new(settings, config.model.clone()));
+        let administrator = self.administrator.as_ref();
+        let auth = Auth::start(
+            settings,
+            &policy,
+            &writes.store,
+            administrator,
+            &self.auth_metrics,
+        )
+        .await?;
+        self.limiter.connect().await;
+        let components = Components {
+            policy,
+            writes,
+            auth,
+            graphql: self.graphql,
+            limiter: self.limiter,
+            metrics: self.metrics,
+        };
+        Ok(Api::new(settings, components))
+    }
 }
 
 impl fmt::Debug for Service {
@@ -56,7 +117,7 @@ impl Service {
         let mut registry = Registry::default();
         build::register(&mut registry, "orlop-api", env!("CARGO_PKG_VERSION"));
         process::register(&mut registry);
-        let metrics = Metrics::register(&mut registry);
+        let requests = Requests::new(&config, addresses, &mut registry)?;
 
         let settings = &config.settings;
         let servers = Arc::new(Servers::new(&config, addresses, &mut registry)?);
@@ -81,7 +142,7 @@ impl Service {
             cache,
             relay,
             purger,
-            metrics,
+            requests,
         })
     }
 
@@ -143,13 +204,14 @@ impl Service {
             relay,
             purges,
         );
-        let api = Api::new(
-            &self.config,
-            self.model,
-            store,
-            self.metrics,
-            writes.clone(),
+        let (store, tasks) = (Arc::new(store), writes.clone());
+        let api = Arc::new(
+            self.requests
+                .start(&self.config, Writes { store, tasks })
+                .await?,
         );
+        let (maintained, token) = (Arc::clone(&api), ended.clone());
+        background.spawn(async move { token.run_until_cancelled(maintained.maintain()).await });
         self.health.set_ready();
         tracing::info!("serving");
         let drain = Duration::from_secs(u64::from(settings.limits.drain_seconds));
@@ -170,12 +232,12 @@ impl Service {
 
 async fn serve(
     listener: TcpListener,
-    api: Api,
+    api: Arc<Api>,
     health: Health,
     stop: CancellationToken,
     drain: Duration,
 ) -> anyhow::Result<()> {
-    let router = http::router(Arc::new(api));
+    let router = http::router(api).into_make_service_with_connect_info::<SocketAddr>();
     let stopped = stop.clone();
     let stopping = async move {
         stopped.cancelled().await;
@@ -207,10 +269,7 @@ fn create_cache(
     let address = if classes.is_empty() {
         None
     } else {
-        cache::Address::parse(
-            addresses.redis_url.as_deref(),
-            addresses.redis_nodes.as_deref(),
-        )?
+        cache_address(addresses)?
     };
     let mut prefixes: Vec<_> = config
         .model
@@ -224,6 +283,13 @@ fn create_cache(
     prefixes.sort_unstable();
     let metrics = cache::Metrics::register(registry);
     Ok(Cache::new(address, prefixes, metrics))
+}
+
+fn cache_address(addresses: &Addresses) -> Result<Option<cache::Address>, cache::AddressError> {
+    cache::Address::parse(
+        addresses.redis_url.as_deref(),
+        addresses.redis_nodes.as_deref(),
+    )
 }
 
 fn create_relay(

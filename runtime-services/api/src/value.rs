@@ -4,7 +4,7 @@ use std::error::Error;
 
 use bytes::BytesMut;
 use jiff::Timestamp;
-use orlop_contract::types::{Decimal, Kind};
+use orlop_contract::types::{Decimal, Kind, Literal};
 use tokio_postgres::types::{IsNull, ToSql, Type, to_sql_checked};
 use uuid::Uuid;
 
@@ -38,6 +38,8 @@ impl Value {
                 }),
             Kind::Int { min, max } => json
                 .as_i64()
+                // JSON has one type of numbers, and some programs write `2.0`.
+                .or_else(|| json.as_f64()?.to_string().parse().ok())
                 .filter(|number| (min..=max).contains(&number))
                 .map(Self::Int)
                 .ok_or_else(|| format!("must be a whole number from {min} to {max}")),
@@ -75,6 +77,17 @@ impl Value {
             Kind::Uuid | Kind::Reference { .. } => uuid(text).map(Self::Uuid),
         };
         value.ok_or_else(|| format!("must be {}", description(kind)))
+    }
+}
+
+impl From<&Literal> for Value {
+    fn from(literal: &Literal) -> Self {
+        match literal {
+            Literal::Text(text) => Self::Text(text.clone()),
+            Literal::Int(number) => Self::Int(*number),
+            Literal::Decimal(number) => Self::Decimal(number.clone()),
+            Literal::Bool(boolean) => Self::Bool(*boolean),
+        }
     }
 }
 
@@ -122,7 +135,7 @@ fn description(kind: &Kind) -> String {
     }
 }
 
-/// SQL type of a parameter for values of this kind. See [`crate::sql::Sql::bind`].
+/// SQL type of a parameter for values of this kind.
 pub(crate) fn parameter_type(kind: &Kind) -> Type {
     match kind {
         Kind::Text { .. } | Kind::Enum { .. } | Kind::Decimal { .. } => Type::TEXT,

@@ -3,12 +3,21 @@
 //!
 //! This crate depends on no client library and not on Kubernetes.
 
+pub mod address;
 pub mod api;
 pub mod cache;
+pub mod duration;
 pub mod postgres;
 pub mod queue;
 pub mod types;
 pub mod worker;
+
+pub use duration::Duration;
+
+/// Pattern for names of Kubernetes objects, such as Secrets.
+pub const SUBDOMAIN: &str = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$";
+/// Pattern for paths of URLs. They need no escaping.
+pub const URL_PATH: &str = "^/[-a-zA-Z0-9._~/]*$";
 
 /// Port on which every runtime serves health, readiness and metrics.
 pub const HEALTH_PORT: u16 = 9090;

@@ -10,7 +10,7 @@ use crate::{cargo, command};
 const LIMIT: Duration = Duration::from_mins(1);
 
 /// Crates of the workspace, each with those that it must not depend on, directly or indirectly.
-const BOUNDARIES: [(&str, &[&str]); 9] = [
+const BOUNDARIES: [(&str, &[&str]); 10] = [
     (
         "orlop-api",
         &[
@@ -33,6 +33,10 @@ const BOUNDARIES: [(&str, &[&str]); 9] = [
     ),
     ("orlop-contract", &["tokio", "hyper", "kube", "kube-core"]),
     ("orlop-crds", &["tokio", "hyper", "kube-client"]),
+    (
+        "orlop-descriptions",
+        &["tokio", "hyper", "kube", "kube-core"],
+    ),
     (
         "orlop-edge-metrics",
         &[

@@ -38,6 +38,16 @@ struct Policy {
 #[derive(Deserialize)]
 struct Licenses {
     allow: Vec<String>,
+    #[serde(default)]
+    clarify: Vec<Clarified>,
+}
+
+/// The licence of `name@version`, whose manifest names only a file.
+#[derive(Deserialize)]
+struct Clarified {
+    #[serde(rename = "crate")]
+    spec: String,
+    expression: String,
 }
 
 #[derive(Deserialize)]
@@ -127,8 +137,14 @@ fn violations(policy: &Policy, packages: &[Package]) -> Vec<String> {
         {
             violations.push(format!("{name} does not come from crates.io"));
         }
-        if !is_allowed(package.license.as_deref(), &policy.licenses.allow) {
-            let license = package.license.as_deref().unwrap_or("none");
+        let spec = format!("{}@{}", package.name, package.version);
+        let clarified = policy.licenses.clarify.iter().find(|it| it.spec == spec);
+        let license = package
+            .license
+            .as_deref()
+            .or(clarified.map(|it| it.expression.as_str()));
+        if !is_allowed(license, &policy.licenses.allow) {
+            let license = license.unwrap_or("none");
             violations.push(format!(
                 "{name} has a licence that is not allowed: {license}"
             ));

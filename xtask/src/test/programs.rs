@@ -24,12 +24,13 @@ const GO_PACKAGES: [&str; 4] = [
 ];
 /// Beginnings of the names of programs whose unit tests only compute. They have no timer and no
 /// deadline, so they pass at any speed.
-const COMPUTING: [&str; 6] = [
+const COMPUTING: [&str; 7] = [
     "crds/",
     "operator/plan/",
     "operator/schema/",
     "runtime-services/api/cache_protocol",
     "runtime-services/contract/",
+    "runtime-services/descriptions/",
     "xtask/generate/",
 ];
 /// Compiling everything takes about ten minutes on two idle cores.

@@ -47,6 +47,127 @@ spec:
                     API of the application. Its database, its cache and the brokers of its events
                     are components.
                   properties:
+                    auth:
+                      description: "Tokens that identify callers for the access rules. Default: every caller is `anonymous`."
+                      properties:
+                        accessTtl:
+                          description: |-
+                            Lifetime of a user's access token, from 1s to 24h. A logout or a new role has its full
+                            effect after this time. Default: 10m.
+                          maxLength: 32
+                          pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                          type: string
+                        administratorSecretName:
+                          description: |-
+                            Secret with the keys `email` and `password`. While no user has the role `admin`, the API
+                            creates one with them. Default: none.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
+                        claims:
+                          description: |-
+                            Fields and relations of a user that its tokens contain as claims, also those with
+                            `readRoles`. Default: none.
+                          items:
+                            maxLength: 40
+                            minLength: 1
+                            pattern: ^[a-z][A-Za-z0-9]*$
+                            type: string
+                          maxItems: 8
+                          type: array
+                          x-kubernetes-list-type: set
+                        issuers:
+                          description: "External issuers, such as Keycloak or Auth0. Default: none."
+                          items:
+                            description: External issuer of tokens.
+                            properties:
+                              algorithms:
+                                description: "Accepted algorithms of signatures. Default: `RS256`."
+                                items:
+                                  description: Algorithm of a signature with a public key (RFC 7518 and RFC 8037).
+                                  enum:
+                                  - RS256
+                                  - RS384
+                                  - RS512
+                                  - PS256
+                                  - PS384
+                                  - PS512
+                                  - ES256
+                                  - ES384
+                                  - EdDSA
+                                  type: string
+                                maxItems: 9
+                                type: array
+                                x-kubernetes-list-type: set
+                              audience:
+                                description: Value that the claim `aud` must contain.
+                                maxLength: 300
+                                minLength: 1
+                                type: string
+                              jwksUrl:
+                                description: "Address of the public keys. Default: the one that OIDC discovery finds below `url`."
+                                maxLength: 300
+                                minLength: 8
+                                pattern: ^https?://[-a-zA-Z0-9._~:/%?=&@+,]+$
+                                type: string
+                              name:
+                                description: Name of the issuer in logs and metrics.
+                                maxLength: 40
+                                minLength: 1
+                                pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                                type: string
+                              rolesClaim:
+                                description: |-
+                                  Claim with the roles: a list, or words with spaces between them. Dots lead into objects, as
+                                  in `realm_access.roles`. Default: `roles`.
+                                maxLength: 200
+                                minLength: 1
+                                pattern: ^[!-~]+$
+                                type: string
+                              subjectPrefix:
+                                description: |-
+                                  Text that access rules see before the claim `sub`, such as `google:`. With several issuers it
+                                  keeps their users apart. Default: none.
+                                maxLength: 40
+                                minLength: 1
+                                pattern: ^[!-~]+$
+                                type: string
+                              url:
+                                description: Exact value of the claim `iss`.
+                                maxLength: 300
+                                minLength: 8
+                                pattern: ^https?://[-a-zA-Z0-9._~:/%?=&@+,]+$
+                                type: string
+                            required:
+                            - audience
+                            - name
+                            - url
+                            type: object
+                          maxItems: 8
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - name
+                          x-kubernetes-list-type: map
+                        refreshTtl:
+                          description: |-
+                            Time without a refresh after which a user must log in again, from 1s to 8760h.
+                            Default: 720h.
+                          maxLength: 32
+                          pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                          type: string
+                        signUp:
+                          description: "Whether everybody can create a user. Default: false."
+                          type: boolean
+                        users:
+                          description: |-
+                            Type whose objects are the users. The API then signs them in below `/auth`. The type needs a
+                            Text `email` with a unique index, and can have an Enum `role`. Default: no own users.
+                          maxLength: 30
+                          minLength: 1
+                          pattern: ^[A-Z][A-Za-z0-9]*$
+                          type: string
+                      type: object
                     basePath:
                       description: "Path prefix of all collections, for example `/api`. Default: none."
                       maxLength: 100
@@ -55,8 +176,8 @@ spec:
                       type: string
                     cache:
                       description: |-
-                        Name of the CacheTier for the types with `cache`. In an AppPlatform, name of the component.
-                        Default: none, and all reads go to the database.
+                        Name of the CacheTier for the types with `cache` and for rate limits. In an AppPlatform, name
+                        of the component. Default: none, and all reads go to the database.
                       maxLength: 52
                       minLength: 1
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -201,6 +322,137 @@ spec:
                       maxItems: 16
                       type: array
                       x-kubernetes-list-type: atomic
+                    graphql:
+                      description: "Serves the types with GraphQL too, at `/graphql` below the base path. Default: only REST."
+                      properties:
+                        explorer:
+                          description: "Whether browsers get a page for trying queries. Default: false."
+                          type: boolean
+                        fields:
+                          description: "Further fields of the types, which other services answer. Default: none."
+                          items:
+                            description: Field that a service answers.
+                            properties:
+                              fields:
+                                description: "Fields of the value, if it is an object. Default: none."
+                                items:
+                                  description: Field of an object that a service returns.
+                                  properties:
+                                    name:
+                                      description: Name of the field.
+                                      maxLength: 40
+                                      minLength: 1
+                                      pattern: ^[a-z][A-Za-z0-9]*$
+                                      type: string
+                                    type:
+                                      description: Type of the value.
+                                      enum:
+                                      - Text
+                                      - Int
+                                      - Float
+                                      - Bool
+                                      - Json
+                                      type: string
+                                  required:
+                                  - name
+                                  - type
+                                  type: object
+                                maxItems: 48
+                                type: array
+                                x-kubernetes-list-map-keys:
+                                - name
+                                x-kubernetes-list-type: map
+                              list:
+                                description: "Whether the field is a list of such values. Default: false."
+                                type: boolean
+                              name:
+                                description: Name of the field.
+                                maxLength: 40
+                                minLength: 1
+                                pattern: ^[a-z][A-Za-z0-9]*$
+                                type: string
+                              of:
+                                description: Type that gets the field.
+                                maxLength: 30
+                                minLength: 1
+                                pattern: ^[A-Z][A-Za-z0-9]*$
+                                type: string
+                              readRoles:
+                                description: "Roles that can read the field. Default: all that can read the object and the sent fields."
+                                items:
+                                  maxLength: 100
+                                  minLength: 1
+                                  pattern: ^[!-~]+$
+                                  type: string
+                                maxItems: 8
+                                type: array
+                                x-kubernetes-list-type: set
+                              remote:
+                                description: Service that answers.
+                                properties:
+                                  path:
+                                    description: Path that gets a POST with up to 200 objects.
+                                    maxLength: 200
+                                    minLength: 1
+                                    pattern: ^/[-a-zA-Z0-9._~/]*$
+                                    type: string
+                                  service:
+                                    description: Name of the AppService. In an AppPlatform, name of the component.
+                                    maxLength: 52
+                                    minLength: 1
+                                    pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                                    type: string
+                                  timeout:
+                                    description: "Time for the answers, which must be shorter than that of a request. Default: 2s."
+                                    maxLength: 32
+                                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                                    type: string
+                                required:
+                                - path
+                                - service
+                                type: object
+                              send:
+                                description: "Fields and relations that the service gets with the `id` of each object. Default: none."
+                                items:
+                                  maxLength: 40
+                                  minLength: 1
+                                  pattern: ^[a-z][A-Za-z0-9]*$
+                                  type: string
+                                maxItems: 16
+                                type: array
+                                x-kubernetes-list-type: set
+                              type:
+                                description: "Type of the value. Default: an object with `fields`."
+                                enum:
+                                - Text
+                                - Int
+                                - Float
+                                - Bool
+                                - Json
+                                type: string
+                            required:
+                            - name
+                            - of
+                            - remote
+                            type: object
+                          maxItems: 64
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - of
+                          - name
+                          x-kubernetes-list-type: map
+                        persistedQueries:
+                          description: |-
+                            The only documents that clients can run, by their text or by its SHA-256. Default: clients
+                            can run any document.
+                          items:
+                            maxLength: 16384
+                            minLength: 1
+                            type: string
+                          maxItems: 256
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      type: object
                     imagePullSecrets:
                       description: "Secrets for private registries. Default: none."
                       items:
@@ -219,6 +471,125 @@ spec:
                       x-kubernetes-list-map-keys:
                       - name
                       x-kubernetes-list-type: map
+                    limits:
+                      description: "Limits of requests. Default: the defaults of its settings."
+                      properties:
+                        bodySize:
+                          description: "Maximum size of a body, from 1Ki to 8Mi. Default: 256Ki."
+                          maxLength: 20
+                          minimum: 0.0
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-int-or-string: true
+                          x-kubernetes-validations:
+                          - message: must be at least 1Ki and at most 8Mi
+                            rule: >-
+                              quantity(string(self)).compareTo(quantity('1Ki')) >= 0 &&
+                              quantity(string(self)).compareTo(quantity('8Mi')) <= 0
+                        cost:
+                          description: |-
+                            Maximum number of objects that a read could return if all its lists were full. Default: none
+                            for REST, and 50,000 for GraphQL.
+                          format: int32
+                          maximum: 1000000.0
+                          minimum: 1.0
+                          type: integer
+                        depth:
+                          description: "Maximum number of levels of relations in a read. Default: 3 for REST, and 6 for GraphQL."
+                          format: int32
+                          maximum: 10.0
+                          minimum: 1.0
+                          type: integer
+                        rates:
+                          description: "Limits on the number of requests. A request must be within all that apply. Default: none."
+                          items:
+                            description: Limit on the number of requests in a time, counted over all replicas.
+                            properties:
+                              methods:
+                                description: "Methods that count. `GET` includes `HEAD`. Default: all methods."
+                                items:
+                                  description: Method of a request.
+                                  enum:
+                                  - GET
+                                  - POST
+                                  - PATCH
+                                  - DELETE
+                                  type: string
+                                maxItems: 4
+                                type: array
+                                x-kubernetes-list-type: set
+                              name:
+                                description: Name of the limit in headers and metrics.
+                                maxLength: 40
+                                minLength: 1
+                                pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                                type: string
+                              path:
+                                description: "Path below the base path whose requests count, such as `/orders`. Default: all paths."
+                                maxLength: 100
+                                minLength: 1
+                                pattern: ^/[-a-zA-Z0-9._~/]*$
+                                type: string
+                              per:
+                                description: |-
+                                  `Client`: each address has its own count. `User`: each user has one, and so has each address
+                                  without a token. `Route`: all requests share one. Default: `Client`.
+                                enum:
+                                - Client
+                                - User
+                                - Route
+                                type: string
+                              requests:
+                                description: Number of requests that are allowed in one window.
+                                format: int32
+                                maximum: 1000000000.0
+                                minimum: 1.0
+                                type: integer
+                              window:
+                                description: Length of the window, in whole seconds from 1s to 24h.
+                                maxLength: 32
+                                pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                                type: string
+                            required:
+                            - name
+                            - requests
+                            - window
+                            type: object
+                          maxItems: 16
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - name
+                          x-kubernetes-list-type: map
+                        timeout:
+                          description: |-
+                            Maximum duration of a request, from 1s to 5m. An SQL statement gets a third of it.
+                            Default: 12s.
+                          maxLength: 32
+                          pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be at least 1s and at most 5m
+                            rule: duration(self) >= duration('1s') && duration(self) <= duration('5m')
+                        trustedProxies:
+                          description: |-
+                            Addresses of the proxies in `X-Forwarded-For`. The last other one is the client.
+                            Default: `edge.trustedProxies` of the AppPlatform, or else all private addresses.
+                          items:
+                            maxLength: 43
+                            minLength: 2
+                            pattern: ^([0-9]{1,3}(\.[0-9]{1,3}){3}(/[0-9]{1,2})?|[0-9a-f]*:[0-9a-f:]+(/[0-9]{1,3})?)$
+                            type: string
+                          maxItems: 64
+                          type: array
+                        withoutCache:
+                          description: |-
+                            What happens while the rates cannot be counted in the cache. `Local`: each replica counts on
+                            its own. `Allow`: requests are not limited. `Refuse`: they get status 503. Default: `Local`.
+                          enum:
+                          - Local
+                          - Allow
+                          - Refuse
+                          type: string
+                      type: object
                     name:
                       description: |-
                         Name of the component, unique in the application. Its AppService has the name
@@ -646,6 +1017,26 @@ spec:
                             - HTTP
                             - GRPC
                             type: string
+                          rateLimit:
+                            properties:
+                              burst:
+                                format: int32
+                                maximum: 1000000.0
+                                minimum: 1.0
+                                type: integer
+                              per:
+                                enum:
+                                - Client
+                                - Route
+                                type: string
+                              perMinute:
+                                format: int32
+                                maximum: 1000000.0
+                                minimum: 1.0
+                                type: integer
+                            required:
+                            - perMinute
+                            type: object
                           timeout:
                             maxLength: 32
                             pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
@@ -761,12 +1152,12 @@ spec:
                           access:
                             description: "Access rules. Default: none, and all requests are rejected."
                             items:
-                              description: Access rule.
+                              description: Access rule. A request is allowed if one rule allows it.
                               properties:
                                 allow:
                                   description: |-
-                                    Allowed actions. `Read` gets and lists objects. `Write` includes `Create`, `Update` and
-                                    `Delete`.
+                                    Allowed actions. `Read` gets, lists and counts objects. `Write` includes `Create`, `Update`
+                                    and `Delete`.
                                   items:
                                     description: Action of a caller.
                                     enum:
@@ -787,16 +1178,53 @@ spec:
                                   pattern: ^[a-z][A-Za-z0-9]*$
                                   type: string
                                 roles:
-                                  description: Callers that the rule allows. `anonymous` means everybody.
+                                  description: |-
+                                    Callers that the rule allows: roles of their tokens, `authenticated` for every token, or
+                                    `anonymous` for everybody.
                                   items:
-                                    description: Role of a caller.
-                                    enum:
-                                    - anonymous
+                                    maxLength: 100
+                                    minLength: 1
+                                    pattern: ^[!-~]+$
                                     type: string
                                   maxItems: 8
                                   minItems: 1
                                   type: array
                                   x-kubernetes-list-type: set
+                                where:
+                                  description: "Conditions that an object must all meet, before and after a change. Default: all objects."
+                                  items:
+                                    description: Condition on a field of an object.
+                                    properties:
+                                      claim:
+                                        description: |-
+                                          Claim of the token that the field must equal. A claim with a list allows each of its values.
+                                          Default: none, and `values` applies.
+                                        maxLength: 200
+                                        minLength: 1
+                                        pattern: ^[!-~]+$
+                                        type: string
+                                      field:
+                                        description: |-
+                                          `id`, a field or a relation, also behind other relations, as in `customer.tenant`. It must not
+                                          be a `Decimal` or a `Timestamp`.
+                                        maxLength: 163
+                                        minLength: 1
+                                        pattern: ^[a-z][A-Za-z0-9]*([.][a-z][A-Za-z0-9]*){0,3}$
+                                        type: string
+                                      values:
+                                        description: "Values of which the field must have one, such as `[\"true\"]`. Default: none."
+                                        items:
+                                          maxLength: 200
+                                          type: string
+                                        maxItems: 64
+                                        type: array
+                                        x-kubernetes-list-type: set
+                                    required:
+                                    - field
+                                    type: object
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-type: atomic
                               required:
                               - allow
                               - name
@@ -923,6 +1351,28 @@ spec:
                                 optional:
                                   description: "Whether the value can be null. Default: false."
                                   type: boolean
+                                readRoles:
+                                  description: "Roles that can read it, and filter and sort by it. Default: all that can read the object."
+                                  items:
+                                    maxLength: 100
+                                    minLength: 1
+                                    pattern: ^[!-~]+$
+                                    type: string
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-type: set
+                                setFrom:
+                                  description: "Source of its value in a new object. Default: the body of the request."
+                                  properties:
+                                    claim:
+                                      description: Claim of the caller's token, such as `sub`.
+                                      maxLength: 200
+                                      minLength: 1
+                                      pattern: ^[!-~]+$
+                                      type: string
+                                  required:
+                                  - claim
+                                  type: object
                                 type:
                                   description: |-
                                     Type of the value. An `Int` is at most 2^53 - 1. A `Decimal` has at most 20 digits before
@@ -947,6 +1397,16 @@ spec:
                                     pattern: ^[A-Za-z0-9][A-Za-z0-9._-]*$
                                     type: string
                                   maxItems: 64
+                                  type: array
+                                  x-kubernetes-list-type: set
+                                writeRoles:
+                                  description: "Roles that can set it. Default: all that can write the object, or none with `setFrom`."
+                                  items:
+                                    maxLength: 100
+                                    minLength: 1
+                                    pattern: ^[!-~]+$
+                                    type: string
+                                  maxItems: 8
                                   type: array
                                   x-kubernetes-list-type: set
                               required:
@@ -1052,12 +1512,44 @@ spec:
                                 optional:
                                   description: "Whether the reference can be null. Default: false."
                                   type: boolean
+                                readRoles:
+                                  description: "Roles that can read it, and filter and sort by it. Default: all that can read the object."
+                                  items:
+                                    maxLength: 100
+                                    minLength: 1
+                                    pattern: ^[!-~]+$
+                                    type: string
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-type: set
+                                setFrom:
+                                  description: "Source of its value in a new object. Default: the body of the request."
+                                  properties:
+                                    claim:
+                                      description: Claim of the caller's token, such as `sub`.
+                                      maxLength: 200
+                                      minLength: 1
+                                      pattern: ^[!-~]+$
+                                      type: string
+                                  required:
+                                  - claim
+                                  type: object
                                 to:
                                   description: Type of the other object.
                                   maxLength: 30
                                   minLength: 1
                                   pattern: ^[A-Z][A-Za-z0-9]*$
                                   type: string
+                                writeRoles:
+                                  description: "Roles that can set it. Default: all that can write the object, or none with `setFrom`."
+                                  items:
+                                    maxLength: 100
+                                    minLength: 1
+                                    pattern: ^[!-~]+$
+                                    type: string
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-type: set
                               required:
                               - name
                               - to
@@ -4731,6 +5223,30 @@ spec:
                             - HTTP
                             - GRPC
                             type: string
+                          rateLimit:
+                            description: "Limit on the rate of requests. Further ones get the status 429. Default: none."
+                            properties:
+                              burst:
+                                description: "Number of requests that can come at once. Default: `perMinute`."
+                                format: int32
+                                maximum: 1000000.0
+                                minimum: 1.0
+                                type: integer
+                              per:
+                                description: "`Client`: each address has its own count. `Route`: all requests share one. Default: `Client`."
+                                enum:
+                                - Client
+                                - Route
+                                type: string
+                              perMinute:
+                                description: Number of requests in a minute, in the long run.
+                                format: int32
+                                maximum: 1000000.0
+                                minimum: 1.0
+                                type: integer
+                            required:
+                            - perMinute
+                            type: object
                           timeout:
                             description: |-
                               Longest time without data from the service, also between two messages of a WebSocket. With

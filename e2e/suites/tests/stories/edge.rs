@@ -158,7 +158,10 @@ async fn pages_of_other_origins_are_allowed(edge: SocketAddr) -> Result<()> {
     let request = Request::get("/headers").header("origin", "http://localhost:5173");
     let response = send(edge, request.body(String::new())?).await?;
     let exposed = response.header("access-control-expose-headers");
-    ensure!(exposed == "ETag, Link, Location", "{exposed}");
+    ensure!(
+        exposed == "ETag, Link, Location, RateLimit, RateLimit-Policy, Retry-After",
+        "{exposed}"
+    );
     Ok(())
 }
 

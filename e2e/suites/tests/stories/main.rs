@@ -24,6 +24,7 @@ mod operation;
 mod outage;
 mod plans;
 mod programs;
+mod protected_api;
 mod pruning;
 mod releases;
 mod shop;

@@ -3,6 +3,7 @@
 // Clippy does not recognize functions without `#[test]` as tests.
 #![allow(clippy::panic, clippy::unwrap_used)]
 
+mod apis;
 mod broker;
 mod cache_tier;
 mod cdn;

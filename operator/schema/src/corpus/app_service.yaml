@@ -151,16 +151,56 @@ spec:
     types:
     - name: Order
       fields:
-      - {name: title, type: Text, maxLength: 40, default: a, optional: true, column: label}
+      - {name: title, type: Text, maxLength: 40, default: a, optional: true, column: label, readRoles: [staff], writeRoles: [staff], setFrom: {claim: sub}}
       - {name: length, type: Int, min: "1", max: "100"}
       - {name: state, type: Enum, values: [open, paid]}
-      relations: [{name: owner, to: Customer, inverse: orders, optional: true, column: owner_id}]
+      relations: [{name: owner, to: Customer, inverse: orders, optional: true, column: owner_id, readRoles: [staff], writeRoles: [staff], setFrom: {claim: sub}}]
       indexes: [{name: title, fields: [title], kind: Unique}]
       cache: {class: order}
-      access: [{name: all, roles: [anonymous], allow: [Read]}]
+      access: [{name: all, roles: [anonymous], allow: [Read], where: [{field: owner, claim: sub}, {field: state, values: [open]}]}]
       events:
       - {name: made, when: Created, publish: {broker: mq, queue: emails}, payload: [title]}
     - name: OrderItem
       partOf: {type: Order, inverse: items}
-    - {name: Customer}
+    - name: Customer
+      fields:
+      - {name: email, type: Text}
+      - {name: role, type: Enum, values: [admin], optional: true, writeRoles: [admin]}
+      - {name: team, type: Text, optional: true, writeRoles: [admin]}
+      indexes: [{name: email, fields: [email], kind: Unique}]
+    auth:
+      users: Customer
+      signUp: true
+      administratorSecretName: admin
+      claims: [team]
+      accessTtl: 5m
+      refreshTtl: 24h
+      issuers:
+      - name: company
+        url: https://login.example.com
+        audience: shop
+        jwksUrl: "https://login.example.com/keys/a@b?appid=1"
+        algorithms: [ES256]
+        rolesClaim: groups
+        subjectPrefix: "company:"
+    limits:
+      bodySize: 1Mi
+      timeout: 30s
+      depth: 4
+      cost: 1000
+      rates: [{name: writes, requests: 10, window: 1m, per: User, path: /orders, methods: [POST]}]
+      withoutCache: Refuse
+      trustedProxies: [10.0.0.0/8]
+    graphql:
+      explorer: true
+      persistedQueries: ["{ orders { count } }"]
+      fields:
+      - of: Order
+        name: parcels
+        fields: [{name: code, type: Text}]
+        list: true
+        send: [title]
+        readRoles: [staff]
+        remote: {service: mailer, path: /parcels, timeout: 1s}
+      - {of: Order, name: score, type: Float, remote: {service: mailer, path: /score}}
   classes: [{name: order, prefix: "order:", ttl: 5m}]

@@ -47,7 +47,7 @@ pub enum AddressError {
 
 /// Reason why a command has no reply.
 #[derive(Debug, Error)]
-pub(super) enum CallError {
+pub(crate) enum CallError {
     /// The server does not know the script of the epoch, so it may have lost writes.
     #[error("the cache does not know the script of this epoch")]
     UnknownScript,
@@ -70,7 +70,7 @@ pub struct Address {
 
 /// Connection of this process, which all requests share.
 #[derive(Debug)]
-pub(super) struct Connection {
+pub(crate) struct Connection {
     address: Address,
     client: RwLock<Option<Client>>,
     is_usable: AtomicBool,
@@ -121,7 +121,7 @@ impl Address {
 }
 
 impl Connection {
-    pub(super) fn new(address: Address) -> Self {
+    pub(crate) fn new(address: Address) -> Self {
         Self {
             address,
             client: RwLock::new(None),
@@ -138,7 +138,7 @@ impl Connection {
     }
 
     /// Sends one command for one key.
-    pub(super) async fn call(&self, command: Cmd, deadline: Duration) -> Result<Value, CallError> {
+    pub(crate) async fn call(&self, command: Cmd, deadline: Duration) -> Result<Value, CallError> {
         if !self.is_usable() {
             return Err(CallError::Suspended);
         }
@@ -154,7 +154,7 @@ impl Connection {
 
     /// Checks that every primary answers and is still a primary. Opens the connection if there is
     /// none. Commands are sent after the first successful check.
-    pub(super) async fn check(&self) -> Result<Roles, CallError> {
+    pub(crate) async fn check(&self) -> Result<Roles, CallError> {
         let result = match self.client() {
             Some(_) => self.roles().await,
             None => match self.connect().await {
@@ -290,7 +290,7 @@ impl Connection {
 
 /// Roles of the servers that the client uses as primaries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Roles {
+pub(crate) enum Roles {
     AllPrimaries,
     /// One server became a replica. It may miss writes when it becomes a primary again.
     NotAllPrimaries,

@@ -77,7 +77,8 @@ use deadpool_postgres::Pool;
 use tokio_util::sync::CancellationToken;
 
 use crate::request::etag;
-use connection::{CallError, Connection};
+use connection::CallError;
+pub(crate) use connection::Connection;
 use load::{Load, Loads};
 use protocol::Layout;
 use script::{Operation, Reply, Script, Token};

@@ -1,22 +1,18 @@
 //! The purge request of a CDN.
 
-use std::{collections::BTreeSet, fmt, io, time::Duration};
+use std::{collections::BTreeSet, fmt, time::Duration};
 
-use bytes::Bytes;
-use http_body_util::{BodyExt as _, Full, Limited};
+use http_body_util::Full;
 use hyper::{
-    Method, Request, StatusCode, Uri,
-    header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue, USER_AGENT},
-};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::{
-    client::legacy::{self, Client, connect::HttpConnector},
-    rt::TokioExecutor,
+    Method, Request, Uri,
+    header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue},
 };
 use orlop_contract::api::{PURGE_TOKEN, PURGE_URL, PurgeFormat};
 use serde_json::json;
 use thiserror::Error;
-use tokio::time::timeout;
+use tokio::time::Instant;
+
+use crate::outbound::{Client, RootsError, SendError};
 
 /// Longest duration of a request. CDNs answer within a second.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
@@ -32,33 +28,15 @@ pub(crate) enum EndpointError {
     Url,
     #[error("{PURGE_TOKEN} (`token` in the Secret of `cdn.purge`) must be one line of text")]
     Token,
-    #[error("failed to read the certificates of authorities; set SSL_CERT_FILE or SSL_CERT_DIR")]
-    Roots(#[source] io::Error),
-}
-
-#[derive(Debug, Error)]
-pub(super) enum SendError {
-    #[error("failed to send the purge request")]
-    Request(#[from] legacy::Error),
-    #[error("failed to read the response to the purge request")]
-    Response(#[source] Box<dyn std::error::Error + Send + Sync>),
-    #[error("the CDN did not answer within {TIMEOUT:?}")]
-    Timeout,
-    #[error("the CDN answered with {0}")]
-    Status(StatusCode),
+    #[error(transparent)]
+    Roots(#[from] RootsError),
 }
 
 pub(crate) struct Endpoint {
     format: PurgeFormat,
     url: Uri,
     headers: HeaderMap,
-    transport: Transport,
-}
-
-/// Only HTTPS needs the certificates of authorities.
-enum Transport {
-    Plain(Client<HttpConnector, Full<Bytes>>),
-    Tls(Client<HttpsConnector<HttpConnector>, Full<Bytes>>),
+    client: Client,
 }
 
 impl fmt::Debug for Endpoint {
@@ -85,21 +63,16 @@ impl Endpoint {
         let url = url.ok_or(EndpointError::Url)?;
         let token = token.map(str::trim).filter(|token| !token.is_empty());
         let headers = headers(format, token.ok_or(EndpointError::Token)?)?;
-        let client = Client::builder(TokioExecutor::new());
-        let transport = match url.scheme_str() {
-            Some("http") => Transport::Plain(client.build_http()),
-            Some("https") => {
-                let tls = HttpsConnectorBuilder::new().with_native_roots();
-                let tls = tls.map_err(EndpointError::Roots)?;
-                Transport::Tls(client.build(tls.https_only().enable_http1().build()))
-            }
+        let client = match url.scheme_str() {
+            Some("http") => Client::plain(),
+            Some("https") => Client::tls()?,
             _ => return Err(EndpointError::Url),
         };
         Ok(Self {
             format,
             url,
             headers,
-            transport,
+            client,
         })
     }
 
@@ -111,7 +84,6 @@ impl Endpoint {
         }
     }
 
-    /// Follows no redirect, so the token only reaches the configured host.
     pub(super) async fn purge(&self, keys: &BTreeSet<String>) -> Result<(), SendError> {
         let body = match self.format {
             PurgeFormat::Fastly => json!({"surrogate_keys": keys}),
@@ -121,21 +93,10 @@ impl Endpoint {
         *request.method_mut() = Method::POST;
         *request.uri_mut() = self.url.clone();
         *request.headers_mut() = self.headers.clone();
-        let answered = async {
-            let response = match &self.transport {
-                Transport::Plain(client) => client.request(request).await?,
-                Transport::Tls(client) => client.request(request).await?,
-            };
-            if !response.status().is_success() {
-                return Err(SendError::Status(response.status()));
-            }
-            // The connection is only used again after the end of the body.
-            let body = Limited::new(response.into_body(), RESPONSE_BYTES_MAX);
-            body.collect().await.map_err(SendError::Response)?;
-            Ok(())
-        };
-        let result = timeout(TIMEOUT, answered).await;
-        result.unwrap_or(Err(SendError::Timeout))
+        let sent = self
+            .client
+            .send(request, RESPONSE_BYTES_MAX, Instant::now() + TIMEOUT);
+        sent.await.map(drop)
     }
 }
 
@@ -149,7 +110,6 @@ fn headers(format: PurgeFormat, token: &str) -> Result<HeaderMap, EndpointError>
     Ok(HeaderMap::from_iter([
         (name, value),
         (CONTENT_TYPE, HeaderValue::from_static("application/json")),
-        (USER_AGENT, HeaderValue::from_static("orlop-api")),
     ]))
 }
 

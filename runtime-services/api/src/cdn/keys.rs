@@ -1,12 +1,12 @@
 //! Surrogate keys: `<prefix>`, `<prefix>:<table>` and `<prefix>:<table>:<id>`.
 //!
 //! A list and included objects have the key of their type instead of one key for each object. So a
-//! response has at most 18 keys, and it is also purged if an object enters it.
+//! response has few keys, and it is also purged if an object enters it.
 
 use orlop_contract::types::{Entity, EntityId, Model};
 use uuid::Uuid;
 
-use crate::request::include::Include;
+use crate::{access::Rows, selection::Selection};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Keys {
@@ -25,22 +25,30 @@ impl Keys {
         &self.prefix
     }
 
-    /// Keys of one object, or of a list if there is no id.
+    /// Keys of one object, or of a list or a count if there is no id. They include the types that
+    /// the access rules depend on.
     pub(crate) fn of_response(
         &self,
         model: &Model,
-        entity: EntityId,
+        rows: &Rows,
         id: Option<Uuid>,
-        include: &Include,
+        selection: Option<&Selection>,
     ) -> Vec<String> {
-        let entity = model.entity(entity);
-        let own = id.map_or_else(|| self.of_type(entity), |id| self.of_object(entity, id));
-        let mut keys = vec![self.prefix.clone(), own];
-        let mut edges: Vec<_> = include.edges.iter().collect();
-        while let Some(edge) = edges.pop() {
-            keys.push(self.of_type(model.entity(edge.to)));
-            edges.extend(&edge.below.edges);
+        let mut types = Vec::from_iter(id.is_none().then_some(rows.entity()));
+        rows.predicate().add_types(&mut types);
+        if let Some(selection) = selection {
+            selection.add_types(&mut types);
         }
+        let mut keys = self.of_types(model, &types);
+        keys.extend(id.map(|id| self.of_object(model.entity(rows.entity()), id)));
+        keys.sort_unstable();
+        keys
+    }
+
+    /// Keys of a response that depends on any objects of these types.
+    pub(crate) fn of_types(&self, model: &Model, types: &[EntityId]) -> Vec<String> {
+        let mut keys = vec![self.prefix.clone()];
+        keys.extend(types.iter().map(|it| self.of_type(model.entity(*it))));
         keys.sort_unstable();
         keys.dedup();
         keys
@@ -68,12 +76,10 @@ mod tests {
 
     #[test]
     fn a_response_has_the_key_of_each_included_type_once() {
-        let model = fixture::model();
-        let products = model.by_path("products").unwrap();
-        let include = "shipments.items.warehouse,shipments.product";
-        let include = Include::parse(&model, products, include).unwrap();
+        let query = "include=shipments.items.warehouse,shipments.product";
+        let list = fixture::list("products", query).unwrap();
         assert_eq!(
-            Keys::new("a").of_response(&model, products, None, &include),
+            Keys::new("a").of_response(&fixture::model(), &list.rows, None, Some(&list.selection)),
             [
                 "a",
                 "a:product",

@@ -7,11 +7,7 @@ use thiserror::Error;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use super::{
-    Endpoint, Keys, Metrics, Queue,
-    endpoint::{self, SendError},
-    queue,
-};
+use super::{Endpoint, Keys, Metrics, Queue, endpoint, queue};
 use crate::store::pool;
 
 /// Interval for second purges, and for the keys of a process that has ended.
@@ -37,7 +33,7 @@ enum PurgeError {
     #[error("failed to read or change the queue of purges")]
     Database(#[from] tokio_postgres::Error),
     #[error(transparent)]
-    Send(#[from] SendError),
+    Send(#[from] crate::outbound::SendError),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,52 +1,88 @@
 //! HTTP: routes, methods and responses.
 
-mod problem;
+mod auth;
+mod graphql;
 mod read;
 mod response;
 mod route;
 mod write;
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    net::{IpAddr, SocketAddr},
+    sync::Arc,
+    time::Duration,
+};
 
 use axum::{
     Router,
-    extract::{Request, State},
-    http::{HeaderMap, HeaderValue, Method, header},
+    body::{Body, HttpBody as _},
+    extract::{ConnectInfo, Request, State},
+    http::{HeaderMap, HeaderValue, Method, header, request::Parts},
     response::Response,
 };
 use bytes::Bytes;
-use orlop_contract::types::{Action, EntityId, Model};
+use orlop_contract::{
+    api::ApiConfig,
+    types::{Action, EntityId},
+};
 use orlop_telemetry::trace::{self, Context, Details, Kind, TraceId};
 use tokio::{
     sync::Semaphore,
     time::{Instant, timeout},
 };
-use tokio_util::task::TaskTracker;
 use tracing::Instrument as _;
 
-use crate::{cdn::Keys, config::Config, metrics::Metrics, openapi, request::etag, store::Store};
-use problem::Problem;
+use crate::{
+    access::{Access, Caller, Policy},
+    auth::Auth,
+    cdn::Keys,
+    graphql::Graphql,
+    limits::{Client, Limiter, Proxies, Usage},
+    metrics::Metrics,
+    problem::Problem,
+    request::{Bounds, etag},
+    store::Store,
+    writes::Writes,
+};
 use route::{Route, Routes};
 
-/// Maximum number of requests in progress. With bodies of 256 KiB they need 64 MiB. Further
-/// requests would wait for a database connection until their timeout.
+/// Maximum number of requests in progress. Further requests would wait for a database connection
+/// until their timeout.
 const REQUESTS_MAX: usize = 256;
+/// Maximum size of their bodies together. All requests can have a body of the default size.
+const BODIES_BYTES_MAX: usize = 64 << 20;
 
 /// State of all requests.
 #[derive(Debug)]
 pub(crate) struct Api {
     routes: Routes,
-    model: Arc<Model>,
+    policy: Arc<Policy>,
     store: Arc<Store>,
+    writes: Writes,
+    auth: Option<Auth>,
+    graphql: Option<Graphql>,
+    limiter: Limiter,
+    proxies: Proxies,
     metrics: Metrics,
     openapi: Document,
     /// Set if responses have surrogate keys.
     keys: Option<Keys>,
+    bounds: Bounds,
     body_bytes_max: usize,
     request_timeout: Duration,
     slots: Semaphore,
-    /// Writes in progress. They continue when their client disconnects.
-    writes: TaskTracker,
+    body_bytes: Semaphore,
+}
+
+/// What an [`Api`] is composed of.
+#[derive(Debug)]
+pub(crate) struct Components {
+    pub(crate) policy: Arc<Policy>,
+    pub(crate) writes: Writes,
+    pub(crate) auth: Option<Auth>,
+    pub(crate) graphql: Option<Graphql>,
+    pub(crate) limiter: Limiter,
+    pub(crate) metrics: Metrics,
 }
 
 #[derive(Debug)]
@@ -55,58 +91,110 @@ struct Document {
     json: Bytes,
 }
 
+/// A request without its body.
+#[derive(Debug)]
+struct Call {
+    head: Parts,
+    peer: IpAddr,
+    caller: Caller,
+}
+
+impl Call {
+    fn query(&self) -> &str {
+        self.head.uri.query().unwrap_or_default()
+    }
+}
+
 impl Api {
-    pub(crate) fn new(
-        config: &Config,
-        model: Arc<Model>,
-        store: Store,
-        metrics: Metrics,
-        writes: TaskTracker,
-    ) -> Self {
-        let json = Bytes::from(openapi::document(&config.settings, &model).to_string());
-        let limits = &config.settings.limits;
-        let cdn = config.settings.cdn.as_ref();
+    pub(crate) fn new(settings: &ApiConfig, components: Components) -> Self {
+        let Components {
+            policy,
+            writes,
+            auth,
+            graphql,
+            limiter,
+            metrics,
+        } = components;
+        let json = Bytes::from(orlop_descriptions::openapi(settings, &policy.model).to_string());
+        let limits = &settings.limits;
         Self {
-            routes: Routes::new(&config.settings.base_path, &model),
-            model,
-            store: Arc::new(store),
+            routes: Routes::new(&settings.base_path, &policy.model),
+            policy,
+            store: Arc::clone(&writes.store),
+            writes,
+            auth,
+            graphql,
+            limiter,
+            proxies: Proxies::new(&limits.trusted_proxies),
             metrics,
             openapi: Document {
                 tag: etag::of_bytes(&json),
                 json,
             },
-            keys: cdn.map(|cdn| Keys::new(&cdn.key_prefix)),
+            keys: settings.cdn.as_ref().map(|cdn| Keys::new(&cdn.key_prefix)),
+            bounds: Bounds::REST.or_declared(limits),
             body_bytes_max: limits.body_bytes.try_into().unwrap_or(usize::MAX),
             request_timeout: Duration::from_millis(u64::from(limits.request_millis)),
             slots: Semaphore::new(REQUESTS_MAX),
-            writes,
+            body_bytes: Semaphore::new(BODIES_BYTES_MAX),
         }
+    }
+
+    /// Keeps the keys of tokens and the connection of the rate limits. It returns if there are none.
+    pub(crate) async fn maintain(&self) {
+        let keys = async {
+            if let Some(auth) = &self.auth {
+                auth.maintain().await;
+            }
+        };
+        futures::join!(keys, self.limiter.monitor());
     }
 }
 
+/// The router needs the address of the peer as [`ConnectInfo`].
 pub(crate) fn router(api: Arc<Api>) -> Router {
     Router::new().fallback(serve).with_state(api)
 }
 
-async fn serve(State(api): State<Arc<Api>>, request: Request) -> Response {
+async fn serve(
+    State(api): State<Arc<Api>>,
+    ConnectInfo(peer): ConnectInfo<SocketAddr>,
+    request: Request,
+) -> Response {
     let started = Instant::now();
-    let method = request.method().clone();
-    let route = api.routes.find(request.uri().path());
-    let label = api.routes.label(&route);
-    let traced = parent_of(request.headers()).child(Kind::Server);
+    let (head, body) = request.into_parts();
+    let method = head.method.clone();
+    let (route, label) = api.routes.find(head.uri.path());
+    let traced = parent_of(&head.headers).child(Kind::Server);
     let trace_id = traced.context.trace;
     let span = tracing::info_span!("request", %trace_id, %method, route = label);
 
     let _in_progress = api.metrics.request_started();
-    let outcome = timeout(api.request_timeout, dispatch(&api, route, request));
+    let mut call = Call {
+        head,
+        peer: peer.ip(),
+        caller: Caller::default(),
+    };
+    let mut usage = Usage::default();
+    let outcome = timeout(
+        api.request_timeout,
+        api.admit(route, &mut call, body, &mut usage),
+    );
     let outcome = trace::scope(Some(traced.context), outcome)
         .instrument(span.clone())
         .await
         .unwrap_or_else(|_| Err(Problem::timeout()));
-    let response = outcome.unwrap_or_else(|problem| {
+    let mut response = outcome.unwrap_or_else(|problem| {
         span.in_scope(|| problem.log());
-        problem.into_response(&trace_id.to_string())
+        let lacks_token = route.needs_caller() && api.access(&call).lacks_token();
+        problem
+            .or_sign_in(lacks_token)
+            .into_response(&trace_id.to_string())
     });
+    if api.auth.is_some() {
+        response::depend_on_caller(response.headers_mut(), call.caller.identity().is_some());
+    }
+    usage.add_headers(response.headers_mut());
     let status = response.status();
     let details = Details {
         status: Some(status.as_u16()),
@@ -130,54 +218,92 @@ fn parent_of(headers: &HeaderMap) -> Context {
     })
 }
 
-async fn dispatch(api: &Arc<Api>, route: Route, request: Request) -> Result<Response, Problem> {
-    let _slot = api
-        .slots
-        .try_acquire()
-        .map_err(|_| Problem::too_many_requests())?;
-    let (head, body) = request.into_parts();
-    match route {
-        Route::Description => match head.method {
-            Method::GET | Method::HEAD => Ok(api.describe(&head.headers)),
-            _ => Err(Problem::method("GET, HEAD")),
-        },
-        Route::Collection(entity) => match head.method {
-            Method::GET | Method::HEAD => {
-                api.authorize(entity, Action::Read)?;
-                api.list(entity, &head).await
-            }
-            Method::POST => {
-                api.authorize(entity, Action::Create)?;
-                api.create(entity, &head.headers, body).await
-            }
-            _ => Err(Problem::method("GET, HEAD, POST")),
-        },
-        Route::Item(entity, id) => match head.method {
-            Method::GET | Method::HEAD => {
-                api.authorize(entity, Action::Read)?;
-                api.get(entity, id, &head).await
-            }
-            Method::PATCH => {
-                api.authorize(entity, Action::Update)?;
-                api.update(entity, id, &head.headers, body).await
-            }
-            Method::DELETE => {
-                api.authorize(entity, Action::Delete)?;
-                api.delete(entity, id, &head.headers).await
-            }
-            _ => Err(Problem::method("GET, HEAD, PATCH, DELETE")),
-        },
-        Route::Unknown => Err(Problem::not_found()),
-    }
-}
-
 impl Api {
-    /// Rejects the action unless an access rule allows it.
-    fn authorize(&self, entity: EntityId, action: Action) -> Result<(), Problem> {
-        if self.model.anonymous_may(entity, action) {
-            return Ok(());
+    /// Finds the caller and applies the limits, then answers.
+    async fn admit<'a>(
+        &'a self,
+        route: Route,
+        call: &mut Call,
+        body: Body,
+        usage: &mut Usage<'a>,
+    ) -> Result<Response, Problem> {
+        let busy = |_| Problem::unavailable("Too many requests are in progress.");
+        let _slot = self.slots.try_acquire().map_err(busy)?;
+        let max = self.body_bytes_max as u64;
+        let size = body.size_hint().upper().map_or(max, |size| size.min(max));
+        let _memory = self
+            .body_bytes
+            .try_acquire_many(size.try_into().unwrap_or(u32::MAX))
+            .map_err(busy)?;
+
+        let mut verified = Ok(());
+        if let Some(auth) = self.auth.as_ref().filter(|_| route.needs_caller()) {
+            let authorization = call.head.headers.get(header::AUTHORIZATION);
+            let caller = auth.caller(authorization.map(HeaderValue::as_bytes)).await;
+            verified = caller.map(|caller| call.caller = caller);
         }
-        Err(Problem::forbidden(&self.model.entity(entity).name))
+        // A request with a refused token counts too.
+        let (call, head) = (&*call, &call.head);
+        let target = (&head.method, head.uri.path());
+        self.limiter
+            .count(target, &call.caller, || self.client(call), usage)
+            .await?;
+        verified?;
+        self.dispatch(route, call, body).await
+    }
+
+    async fn dispatch(&self, route: Route, call: &Call, body: Body) -> Result<Response, Problem> {
+        const GET: &Method = &Method::GET;
+        const READ: (Action, &str) = (Action::Read, "GET, HEAD");
+        let method = &call.head.method;
+        match (route, if method == Method::HEAD { GET } else { method }) {
+            (Route::Description, &Method::GET) => Ok(self.describe(&call.head.headers)),
+            (Route::Count(entity), &Method::GET) => self.count(entity, call).await,
+            (Route::Description, _) => Err(Problem::method("GET, HEAD")),
+            (Route::Count(entity), _) => Err(self.other_method(entity, &[READ])),
+            (Route::Graphql, _) => Box::pin(self.graphql(call, body)).await,
+            (Route::Account(account), _) => Box::pin(self.account(account, call, body)).await,
+            (Route::Collection(entity), &Method::GET) => self.list(entity, call).await,
+            (Route::Collection(entity), &Method::POST) => {
+                Box::pin(self.create(entity, call, body)).await
+            }
+            (Route::Collection(entity), _) => {
+                Err(self.other_method(entity, &[READ, (Action::Create, "POST")]))
+            }
+            (Route::Item(entity, id), &Method::GET) => self.get(entity, id, call).await,
+            (Route::Item(entity, id), &Method::PATCH) => {
+                Box::pin(self.update(entity, id, call, body)).await
+            }
+            (Route::Item(entity, id), &Method::DELETE) => {
+                Box::pin(self.delete(entity, id, call)).await
+            }
+            (Route::Item(entity, _), _) => Err(self.other_method(
+                entity,
+                &[READ, (Action::Update, "PATCH"), (Action::Delete, "DELETE")],
+            )),
+            (Route::Unknown, _) => Err(Problem::not_found()),
+        }
+    }
+
+    /// Names the methods that a rule allows to any caller.
+    fn other_method(&self, entity: EntityId, methods: &[(Action, &str)]) -> Problem {
+        let allowed = methods
+            .iter()
+            .filter(|(action, _)| self.policy.model.allows(entity, *action));
+        Problem::method(
+            &allowed
+                .map(|(_, method)| *method)
+                .collect::<Vec<_>>()
+                .join(", "),
+        )
+    }
+
+    fn access<'a>(&'a self, call: &'a Call) -> Access<'a> {
+        self.policy.of(&call.caller)
+    }
+
+    fn client(&self, call: &Call) -> Client {
+        self.proxies.client(call.peer, &call.head.headers)
     }
 
     fn describe(&self, headers: &HeaderMap) -> Response {

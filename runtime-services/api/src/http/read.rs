@@ -1,16 +1,22 @@
 //! GET and HEAD.
 
 use axum::{
-    http::{HeaderValue, header, request::Parts},
+    http::{HeaderValue, header},
     response::Response,
 };
 use bytes::Bytes;
 use orlop_contract::types::EntityId;
 use uuid::Uuid;
 
-use super::{Api, header_value, problem::Problem, response};
+use super::{Api, Call, header_value, response};
 use crate::{
-    request::{Fault, Rejection, etag, include::Include, list::List},
+    cdn::Keys,
+    problem::Problem,
+    request::{
+        Fault, Rejection, etag, include,
+        list::{self, List},
+    },
+    selection::{Read, Returns},
     store::Page,
 };
 
@@ -19,32 +25,32 @@ impl Api {
         &self,
         entity: EntityId,
         id: Uuid,
-        head: &Parts,
+        call: &Call,
     ) -> Result<Response, Problem> {
-        let include = self.include(entity, head.uri.query().unwrap_or_default())?;
-        let (row, lookup) = self.store.one(entity, id, &include).await?;
-        let tag = if include.is_empty() {
-            self.store.tag(entity, row.version)
-        } else {
-            // Included objects change without a new version, so their content is part of the tag.
-            etag::of_object(row.version, &etag::fingerprint(&row.json))
-        };
-        let mut response = response::read(&head.headers, &tag, row.json);
+        let access = self.access(call);
+        let rows = access.rows(entity)?;
+        let included = included(call.query())?;
+        let selection = include::parse(access, self.bounds, entity, included.as_deref())?;
+        self.bounds.check_cost(selection.cost())?;
+        let (row, lookup) = self.store.one(&rows, id, &selection).await?;
+        let tag = self.store.tag(entity, &selection, &row);
+        let mut response = response::read(&call.head.headers, &tag, row.json);
         if let Some(lookup) = lookup {
             let status = HeaderValue::from_static(lookup.header());
             response.headers_mut().insert("cache-status", status);
         }
-        self.add_keys(&mut response, entity, Some(id), &include)?;
-        Ok(response)
+        self.add_keys(response, |keys| {
+            keys.of_response(access.model, &rows, Some(id), Some(&selection))
+        })
     }
 
-    pub(super) async fn list(&self, entity: EntityId, head: &Parts) -> Result<Response, Problem> {
-        let query = head.uri.query().unwrap_or_default();
-        let list = List::parse(&self.model, entity, query)?;
-        let page = self.store.list(entity, &list).await?;
+    pub(super) async fn list(&self, entity: EntityId, call: &Call) -> Result<Response, Problem> {
+        let (access, query) = (self.access(call), call.query());
+        let list = List::parse(access, self.bounds, entity, query)?;
+        let page = self.store.list(&list).await?;
         let body = Bytes::from(body(&page));
         let tag = etag::of_bytes(&body);
-        let mut response = response::read(&head.headers, &tag, body);
+        let mut response = response::read(&call.head.headers, &tag, body);
         if let Some(next) = &page.next {
             let link = format!(
                 "<{}?{}>; rel=\"next\"",
@@ -55,39 +61,53 @@ impl Api {
                 .headers_mut()
                 .insert(header::LINK, header_value(&link)?);
         }
-        self.add_keys(&mut response, entity, None, &list.include)?;
-        Ok(response)
+        self.add_keys(response, |keys| {
+            keys.of_response(access.model, &list.rows, None, Some(&list.selection))
+        })
     }
 
-    /// Adds the surrogate keys of an object or a list, in the formats of Fastly and of Cloudflare.
-    fn add_keys(
+    pub(super) async fn count(&self, entity: EntityId, call: &Call) -> Result<Response, Problem> {
+        let access = self.access(call);
+        let rows = list::filtered(access, entity, call.query())?;
+        let reads = [Read {
+            rows,
+            returns: Returns::Count,
+        }];
+        let body = Bytes::from(format!(
+            "{{\"count\":{}}}",
+            self.store.all(&reads).await?.concat()
+        ));
+        let response = response::read(&call.head.headers, &etag::of_bytes(&body), body);
+        self.add_keys(response, |keys| {
+            keys.of_response(access.model, &reads[0].rows, None, None)
+        })
+    }
+
+    /// Adds surrogate keys, in the formats of Fastly and of Cloudflare.
+    pub(super) fn add_keys(
         &self,
-        response: &mut Response,
-        entity: EntityId,
-        id: Option<Uuid>,
-        include: &Include,
-    ) -> Result<(), Problem> {
-        if let Some(keys) = &self.keys {
-            let keys = keys.of_response(&self.model, entity, id, include);
+        mut response: Response,
+        of_response: impl FnOnce(&Keys) -> Vec<String>,
+    ) -> Result<Response, Problem> {
+        if let Some(keys) = self.keys.as_ref().map(of_response) {
             let headers = response.headers_mut();
             headers.insert("surrogate-key", header_value(&keys.join(" "))?);
             headers.insert("cache-tag", header_value(&keys.join(","))?);
         }
-        Ok(())
+        Ok(response)
     }
+}
 
-    /// Parses the query of one object, which allows only `include`.
-    fn include(&self, entity: EntityId, query: &str) -> Result<Include, Problem> {
-        let mut include = Include::default();
-        for (name, value) in form_urlencoded::parse(query.as_bytes()) {
-            if name != "include" {
-                let fault = Fault::parameter(name, "only `include` is allowed for one object");
-                return Err(Rejection::Query(vec![fault]).into());
-            }
-            include = Include::parse(&self.model, entity, &value)?;
+/// Parses the query of one object, which allows only `include`.
+fn included(query: &str) -> Result<Option<String>, Rejection> {
+    let mut included = None;
+    for (name, value) in form_urlencoded::parse(query.as_bytes()) {
+        if name != "include" {
+            return Err(Fault::parameter(name, "only `include` is allowed for one object").into());
         }
-        Ok(include)
+        included = Some(value.into_owned());
     }
+    Ok(included)
 }
 
 /// `{"items":[...],"next":"..."}`

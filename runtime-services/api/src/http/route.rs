@@ -11,77 +11,89 @@ use crate::value;
 pub(super) enum Route {
     /// The OpenAPI document.
     Description,
+    Graphql,
+    Account(Account),
     Collection(EntityId),
+    Count(EntityId),
     Item(EntityId, Uuid),
     Unknown,
+}
+
+/// Route for the API's own users.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Account {
+    SignUp,
+    Login,
+    Refresh,
+    Logout,
+    Password,
+    Keys,
+}
+
+impl Route {
+    /// Many clients add their token to every request, also an expired one to the refresh.
+    pub(super) fn needs_caller(self) -> bool {
+        !matches!(self, Self::Account(account) if account != Account::Password)
+    }
 }
 
 #[derive(Debug)]
 pub(super) struct Routes {
     base: String,
-    collections: HashMap<String, EntityId>,
+    /// Routes without an id, by their paths.
+    fixed: HashMap<String, Route>,
     /// Path of the collection and path pattern of its objects, by entity.
-    labels: Vec<(String, String)>,
-    description: String,
+    paths: Vec<(String, String)>,
 }
 
 impl Routes {
     pub(super) fn new(base: &str, model: &Model) -> Self {
-        let collections = model
-            .entities()
-            .map(|(id, entity)| (entity.path.clone(), id))
-            .collect();
-        let labels = model
-            .entities()
-            .map(|(_, entity)| {
-                let collection = format!("{base}/{}", entity.path);
-                let item = format!("{collection}/{{id}}");
-                (collection, item)
-            })
-            .collect();
+        let own = [
+            ("openapi.json", Route::Description),
+            ("graphql", Route::Graphql),
+            ("auth/sign-up", Route::Account(Account::SignUp)),
+            ("auth/login", Route::Account(Account::Login)),
+            ("auth/refresh", Route::Account(Account::Refresh)),
+            ("auth/logout", Route::Account(Account::Logout)),
+            ("auth/password", Route::Account(Account::Password)),
+            ("auth/jwks.json", Route::Account(Account::Keys)),
+        ];
+        let mut fixed = HashMap::from(own.map(|(path, route)| (format!("{base}/{path}"), route)));
+        let mut paths = Vec::new();
+        for (id, entity) in model.entities() {
+            let collection = format!("{base}/{}", entity.path);
+            fixed.insert(collection.clone(), Route::Collection(id));
+            fixed.insert(format!("{collection}/count"), Route::Count(id));
+            paths.push((collection.clone(), format!("{collection}/{{id}}")));
+        }
         Self {
             base: base.to_owned(),
-            collections,
-            labels,
-            description: format!("{base}/openapi.json"),
+            fixed,
+            paths,
         }
     }
 
-    pub(super) fn find(&self, path: &str) -> Route {
-        if path == self.description {
-            return Route::Description;
+    /// Returns the route, and its label for metrics and spans. The number of labels does not depend
+    /// on the paths of requests.
+    pub(super) fn find(&self, path: &str) -> (Route, &str) {
+        if let Some((path, route)) = self.fixed.get_key_value(path) {
+            return (*route, path);
         }
-        let Some(below) = path
-            .strip_prefix(self.base.as_str())
-            .and_then(|rest| rest.strip_prefix('/'))
-        else {
-            return Route::Unknown;
-        };
-        let (collection, id) = match below.split_once('/') {
-            Some((collection, id)) => (collection, Some(id)),
-            None => (below, None),
-        };
-        match (self.collections.get(collection), id) {
-            (Some(entity), None) => Route::Collection(*entity),
-            (Some(entity), Some(id)) => {
-                value::uuid(id).map_or(Route::Unknown, |id| Route::Item(*entity, id))
-            }
-            (None, _) => Route::Unknown,
+        if let Some((collection, id)) = path.rsplit_once('/')
+            && let Some(Route::Collection(entity)) = self.fixed.get(collection)
+            && let Some(id) = value::uuid(id)
+        {
+            return (Route::Item(*entity, id), &self.paths[entity.index()].1);
         }
+        (Route::Unknown, "other")
     }
 
-    /// Label for metrics and spans. The number of labels does not depend on the paths of requests.
-    pub(super) fn label(&self, route: &Route) -> &str {
-        match route {
-            Route::Description => &self.description,
-            Route::Collection(entity) => &self.labels[entity.index()].0,
-            Route::Item(entity, _) => &self.labels[entity.index()].1,
-            Route::Unknown => "other",
-        }
+    pub(super) fn base(&self) -> &str {
+        &self.base
     }
 
     pub(super) fn collection(&self, entity: EntityId) -> &str {
-        &self.labels[entity.index()].0
+        &self.paths[entity.index()].0
     }
 }
 
@@ -96,12 +108,12 @@ mod tests {
         let routes = Routes::new("/api", &model);
         let products = model.by_path("products").unwrap();
         let id = "67e55044-10b1-426f-9247-bb680e5fe0c8";
-        assert_eq!(routes.find("/api/products"), Route::Collection(products));
+        assert_eq!(routes.find("/api/products").0, Route::Collection(products));
         assert_eq!(
-            routes.find(&format!("/api/products/{id}")),
+            routes.find(&format!("/api/products/{id}")).0,
             Route::Item(products, Uuid::try_parse(id).unwrap())
         );
-        assert_eq!(routes.find("/api/openapi.json"), Route::Description);
+        assert_eq!(routes.find("/api/openapi.json").0, Route::Description);
         for path in [
             "/",
             "/api",
@@ -115,7 +127,7 @@ mod tests {
             "//api/products",
             "/api/products%2F1",
         ] {
-            assert_eq!(routes.find(path), Route::Unknown, "{path}");
+            assert_eq!(routes.find(path).0, Route::Unknown, "{path}");
         }
     }
 }

@@ -1,7 +1,5 @@
 //! POST, PATCH and DELETE.
 
-use std::sync::Arc;
-
 use axum::{
     body::Body,
     http::{HeaderMap, StatusCode, header},
@@ -9,15 +7,14 @@ use axum::{
 };
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
-use orlop_contract::types::EntityId;
-use orlop_telemetry::trace::{self, Context};
-use tracing::Instrument as _;
+use orlop_contract::types::{Action, EntityId};
 use uuid::Uuid;
 
-use super::{Api, header_text, header_value, media_type, problem::Problem, response};
+use super::{Api, Call, header_text, header_value, media_type, response};
 use crate::{
-    request::{Rejection, body, etag, etag::Precondition, idempotency},
-    store::{StoreError, idempotency::IdempotentRequest},
+    problem::Problem,
+    request::{Rejection, body, etag::Precondition, idempotency, include},
+    store::{Creation, idempotency::IdempotentRequest},
 };
 
 const JSON: &str = "application/json";
@@ -27,24 +24,27 @@ impl Api {
     pub(super) async fn create(
         &self,
         entity: EntityId,
-        headers: &HeaderMap,
+        call: &Call,
         body: Body,
     ) -> Result<Response, Problem> {
+        let (access, headers) = (self.access(call), &call.head.headers);
+        access.allowed(entity, Action::Create)?;
         check_media_type(headers, &[JSON], JSON)?;
         let key = idempotency_key(headers)?;
         let bytes = self.read_body(body).await?;
-        let json = parse(&bytes)?;
-        let object = body::create(&self.model, entity, &json, &mut Uuid::now_v7)?;
-        let collection = self.routes.collection(entity).to_owned();
-        let request = key.map(|key| IdempotentRequest {
-            route: format!("POST {collection}"),
-            key,
-            fingerprint: etag::fingerprint(&bytes),
-        });
-        let store = Arc::clone(&self.store);
-        let created = self
-            .complete(async move { store.create(&object, &collection, request.as_ref()).await })
-            .await?;
+        let object = body::create(access, entity, &parse(&bytes)?, &mut Uuid::now_v7)?;
+        let answer = if object.parts.is_empty() {
+            access.selection(entity)
+        } else {
+            include::with_parts(access, entity)?
+        };
+        let (collection, checks) = (self.routes.collection(entity), access.creation(&object)?);
+        let creation = Creation {
+            location: format!("{collection}/{}", object.id),
+            request: key.map(|key| IdempotentRequest::new(collection, key, &bytes, access)),
+            ..Creation::new(object, checks, answer)
+        };
+        let created = self.writes.create(creation).await?;
         let mut response = response::written(StatusCode::CREATED, &created.tag, created.json)?;
         let location = header_value(&created.location)?;
         response.headers_mut().insert(header::LOCATION, location);
@@ -55,18 +55,18 @@ impl Api {
         &self,
         entity: EntityId,
         id: Uuid,
-        headers: &HeaderMap,
+        call: &Call,
         body: Body,
     ) -> Result<Response, Problem> {
+        let (access, headers) = (self.access(call), &call.head.headers);
+        access.allowed(entity, Action::Update)?;
         check_media_type(headers, &[PATCH, JSON], PATCH)?;
         let precondition = precondition(headers)?;
-        let bytes = self.read_body(body).await?;
-        let changes = body::patch(&self.model, entity, &parse(&bytes)?)?;
-        let store = Arc::clone(&self.store);
-        let row = self
-            .complete(async move { store.update(entity, id, &changes, &precondition).await })
-            .await?;
-        let tag = self.store.tag(entity, row.version);
+        let changes = body::patch(access, entity, &parse(&self.read_body(body).await?)?)?;
+        let target = access.update(entity, id, &changes, precondition)?;
+        let answer = access.selection(entity);
+        let row = self.writes.update(target, changes, answer.clone()).await?;
+        let tag = self.store.tag(entity, &answer, &row);
         response::written(StatusCode::OK, &tag, row.json)
     }
 
@@ -74,23 +74,22 @@ impl Api {
         &self,
         entity: EntityId,
         id: Uuid,
-        headers: &HeaderMap,
+        call: &Call,
     ) -> Result<Response, Problem> {
-        let precondition = precondition(headers)?;
-        let store = Arc::clone(&self.store);
-        self.complete(async move { store.delete(entity, id, &precondition).await })
-            .await?;
+        let access = self.access(call);
+        access.allowed(entity, Action::Delete)?;
+        let target = access.deletion(entity, id, precondition(&call.head.headers)?)?;
+        self.writes.delete(target).await?;
         Ok(StatusCode::NO_CONTENT.into_response())
     }
 
-    /// Runs a write in its own task, so that it completes even if the client disconnects.
-    async fn complete<T: Send + 'static>(
+    pub(super) async fn read_json(
         &self,
-        write: impl Future<Output = Result<T, StoreError>> + Send + 'static,
-    ) -> Result<T, Problem> {
-        let write = trace::scope(Context::current(), write.in_current_span());
-        let task = self.writes.spawn(write);
-        Ok(task.await.map_err(Problem::internal)??)
+        headers: &HeaderMap,
+        body: Body,
+    ) -> Result<serde_json::Value, Problem> {
+        check_media_type(headers, &[JSON], JSON)?;
+        parse(&self.read_body(body).await?)
     }
 
     async fn read_body(&self, body: Body) -> Result<Bytes, Problem> {
@@ -105,6 +104,8 @@ impl Api {
 }
 
 fn parse(bytes: &[u8]) -> Result<serde_json::Value, Problem> {
+    // Some editors begin a file with a byte order mark (RFC 8259 section 8.1).
+    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
     serde_json::from_slice(bytes).map_err(|error| Rejection::Json(error.to_string()).into())
 }
 

@@ -1,14 +1,14 @@
 //! Request bodies: a new object with its parts, or changes of an object (RFC 7396).
 
-use orlop_contract::types::{Column, EntityId, Kind, Literal, Model, System};
+use orlop_contract::{
+    api::PARTS_MAX,
+    types::{Column, EntityId, Kind, Model, System},
+};
 use serde_json::{Map, Value as Json};
 use uuid::Uuid;
 
 use super::{Fault, Rejection};
-use crate::value::Value;
-
-/// Maximum number of parts in one body, at all depths together. Each is a row of one statement.
-pub(crate) const PARTS_MAX: usize = 500;
+use crate::{access::Access, value::Value};
 
 /// Object to create.
 #[derive(Clone, Debug, PartialEq)]
@@ -27,20 +27,24 @@ pub(crate) type Change = (usize, Value);
 /// Parses the body of a POST.
 ///
 /// # Errors
-/// All members that are not allowed.
+/// All members that are not allowed, or a field that the caller cannot set.
 pub(crate) fn create(
-    model: &Model,
+    access: Access<'_>,
     entity: EntityId,
     json: &Json,
     new_id: &mut dyn FnMut() -> Uuid,
 ) -> Result<NewObject, Rejection> {
     let mut parser = Parser {
-        model,
+        access,
         new_id,
         faults: Vec::new(),
+        forbidden: None,
         parts: 0,
     };
     let object = parser.object(entity, json, "", None);
+    if let Some(forbidden) = parser.forbidden {
+        return Err(forbidden);
+    }
     match object {
         Some(object) if parser.faults.is_empty() => Ok(object),
         _ => Err(Rejection::Body(parser.faults)),
@@ -50,8 +54,13 @@ pub(crate) fn create(
 /// Parses the body of a PATCH.
 ///
 /// # Errors
-/// All members that are not allowed.
-pub(crate) fn patch(model: &Model, id: EntityId, json: &Json) -> Result<Vec<Change>, Rejection> {
+/// All members that are not allowed, or a field that the caller cannot set.
+pub(crate) fn patch(
+    access: Access<'_>,
+    id: EntityId,
+    json: &Json,
+) -> Result<Vec<Change>, Rejection> {
+    let model = access.model;
     let entity = model.entity(id);
     let Some(members) = json.as_object() else {
         let fault = Fault::pointer("", "must be an object");
@@ -74,7 +83,7 @@ pub(crate) fn patch(model: &Model, id: EntityId, json: &Json) -> Result<Vec<Chan
             continue;
         }
         match present(&entity.columns[at], value) {
-            Ok(value) => changes.push((at, value)),
+            Ok(value) => changes.push((at, access.sent(id, &entity.columns[at], value)?)),
             Err(detail) => faults.push(Fault::pointer(pointer, detail)),
         }
     }
@@ -86,9 +95,10 @@ pub(crate) fn patch(model: &Model, id: EntityId, json: &Json) -> Result<Vec<Chan
 }
 
 struct Parser<'a> {
-    model: &'a Model,
+    access: Access<'a>,
     new_id: &'a mut dyn FnMut() -> Uuid,
     faults: Vec<Fault>,
+    forbidden: Option<Rejection>,
     parts: usize,
 }
 
@@ -101,7 +111,7 @@ impl Parser<'_> {
         at: &str,
         parent: Option<Uuid>,
     ) -> Option<NewObject> {
-        let model = self.model;
+        let model = self.access.model;
         let entity = model.entity(id);
         let Some(members) = json.as_object() else {
             self.fault(at, "must be an object");
@@ -113,7 +123,7 @@ impl Parser<'_> {
             let is_parent = entity.parent.as_ref() == Some(&column.name);
             let value = match parent {
                 Some(parent) if is_parent => Value::Uuid(parent),
-                _ => self.value(column, members, at),
+                _ => self.value(id, column, members, at),
             };
             values.push(value);
         }
@@ -133,10 +143,26 @@ impl Parser<'_> {
         })
     }
 
-    fn value(&mut self, column: &Column, members: &Map<String, Json>, at: &str) -> Value {
+    fn value(
+        &mut self,
+        id: EntityId,
+        column: &Column,
+        members: &Map<String, Json>,
+        at: &str,
+    ) -> Value {
         let outcome = match members.get(&column.name) {
-            Some(json) => present(column, json),
-            None => missing(column),
+            Some(json) => present(column, json).map(|value| {
+                self.access
+                    .sent(id, column, value)
+                    .unwrap_or_else(|forbidden| {
+                        self.forbidden = Some(forbidden);
+                        Value::Null
+                    })
+            }),
+            None => self
+                .access
+                .claimed(column)
+                .map_or_else(|| missing(column), Ok),
         };
         outcome.unwrap_or_else(|detail| {
             self.fault(&format!("{at}/{}", escaped(&column.name)), detail);
@@ -173,15 +199,15 @@ impl Parser<'_> {
         at: &str,
         is_nested: bool,
     ) {
-        let entity = self.model.entity(id);
+        let entity = self.access.model.entity(id);
         for name in members.keys() {
             let pointer = format!("{at}/{}", escaped(name));
             if is_nested && entity.parent.as_ref() == Some(name) {
                 self.fault(&pointer, "is set by the server");
             } else if entity.column(name).is_none()
-                && !self.model.parts(id).any(|(_, _, part)| part == name)
+                && !self.access.model.parts(id).any(|(_, _, part)| part == name)
             {
-                let detail = not_writable(self.model, id, name);
+                let detail = not_writable(self.access.model, id, name);
                 self.fault(&pointer, detail);
             }
         }
@@ -205,12 +231,10 @@ fn present(column: &Column, json: &Json) -> Result<Value, String> {
 
 fn missing(column: &Column) -> Result<Value, String> {
     match &column.default {
-        Some(Literal::Text(text)) => Ok(Value::Text(text.clone())),
-        Some(Literal::Int(number)) => Ok(Value::Int(*number)),
-        Some(Literal::Decimal(number)) => Ok(Value::Decimal(number.clone())),
-        Some(Literal::Bool(boolean)) => Ok(Value::Bool(*boolean)),
+        Some(default) => Ok(default.into()),
         None if column.optional => Ok(Value::Null),
         None => Err(match column.kind {
+            _ if column.set_from.is_some() => "needs a token with a claim that fits".into(),
             Kind::Reference { .. } => "is required: the id of an existing object".into(),
             _ => "is required".into(),
         }),
@@ -241,17 +265,22 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::{fixture, request::Location};
+    use crate::{access::Caller, fixture, request::Location};
 
     const ID: &str = "67e55044-10b1-426f-9247-bb680e5fe0c8";
 
     fn parsed(path: &str, json: &Json) -> Result<NewObject, Rejection> {
-        let model = fixture::model();
+        let (policy, caller) = (fixture::policy(), Caller::default());
         let mut next = 0_u128;
-        create(&model, model.by_path(path).unwrap(), json, &mut || {
-            next += 1;
-            Uuid::from_u128(next)
-        })
+        create(
+            policy.of(&caller),
+            policy.model.by_path(path).unwrap(),
+            json,
+            &mut || {
+                next += 1;
+                Uuid::from_u128(next)
+            },
+        )
     }
 
     fn faults(result: Result<NewObject, Rejection>) -> Vec<(String, String)> {
@@ -332,14 +361,15 @@ mod tests {
 
     #[test]
     fn a_patch_contains_only_the_given_members() {
-        let model = fixture::model();
+        let (policy, caller) = (fixture::policy(), Caller::default());
+        let (model, access) = (&policy.model, policy.of(&caller));
         let product = model.by_path("products").unwrap();
-        let mut changes = patch(&model, product, &json!({"note": null, "stock": 5})).unwrap();
+        let mut changes = patch(access, product, &json!({"note": null, "stock": 5})).unwrap();
         changes.sort_by_key(|(at, _)| *at);
         assert_eq!(changes, [(2, Value::Int(5)), (3, Value::Null)]);
-        assert!(patch(&model, product, &json!({"sku": null})).is_err());
-        assert!(patch(&model, product, &json!([])).is_err());
+        assert!(patch(access, product, &json!({"sku": null})).is_err());
+        assert!(patch(access, product, &json!([])).is_err());
         let item = model.by_path("shipment-items").unwrap();
-        assert!(patch(&model, item, &json!({"shipment": ID})).is_err());
+        assert!(patch(access, item, &json!({"shipment": ID})).is_err());
     }
 }

@@ -1,145 +1,103 @@
 //! The query parameter `include=items.product,customer`: relations whose objects are returned too.
 
-use orlop_contract::types::{Action, EntityId, Kind, Model};
+use orlop_contract::{
+    api::{INCLUDES_MAX, LIMIT_MAX},
+    types::EntityId,
+};
 
-use super::{Fault, Rejection};
+use super::{Bounds, Fault, Rejection, page::Page};
+use crate::{
+    access::Access,
+    selection::{Read, Returns, Selection},
+};
 
-/// Maximum depth and number of included relations. Each is a subquery for every row.
-pub(crate) const DEPTH_MAX: usize = 3;
-pub(crate) const NODES_MAX: usize = 16;
-
-/// Included relations of a type, in the order of the parameter.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Include {
-    pub(crate) edges: Vec<Edge>,
+/// All members that the caller can read, and the included relations in the order of the parameter.
+///
+/// # Errors
+/// If a relation does not exist or must not be read, or if there are too many.
+pub(crate) fn parse(
+    access: Access<'_>,
+    bounds: Bounds,
+    from: EntityId,
+    text: Option<&str>,
+) -> Result<Selection, Rejection> {
+    let mut paths = Vec::new();
+    for path in text.iter().flat_map(|text| text.split(',')) {
+        let (names, max) = (path.split('.').collect::<Vec<_>>(), bounds.depth);
+        if names.len() > max {
+            return Err(fault(format!("at most {max} levels are allowed: `{path}`")));
+        }
+        paths.push(names);
+    }
+    let paths: Vec<_> = paths.iter().map(Vec::as_slice).collect();
+    select(access, from, &paths, &mut 0)
 }
 
-/// Relation from one type to another.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Edge {
-    /// Name of the member in JSON.
-    pub(crate) name: String,
-    pub(crate) to: EntityId,
-    /// Column with the reference. It belongs to this type for one object, and to the other type for
-    /// many.
-    pub(crate) column: String,
-    pub(crate) many: bool,
-    pub(crate) below: Include,
-}
-
-impl Include {
-    pub(crate) fn is_empty(&self) -> bool {
-        self.edges.is_empty()
-    }
-
-    /// Whether an included object replaces the member.
-    pub(crate) fn replaces(&self, member: &str) -> bool {
-        self.edges.iter().any(|edge| edge.name == member)
-    }
-
-    /// Parses the parameter.
-    ///
-    /// # Errors
-    /// If a relation does not exist or must not be read, or if there are too many.
-    pub(crate) fn parse(model: &Model, from: EntityId, text: &str) -> Result<Self, Rejection> {
-        let mut include = Self::default();
-        for path in text.split(',') {
-            if path.split('.').count() > DEPTH_MAX {
-                return Err(fault(format!(
-                    "at most {DEPTH_MAX} levels are allowed: `{path}`"
-                )));
-            }
-            include.add(model, from, path)?;
-        }
-        if include.nodes() > NODES_MAX {
-            return Err(fault(format!("at most {NODES_MAX} relations are allowed")));
-        }
-        Ok(include)
-    }
-
-    fn add(&mut self, model: &Model, from: EntityId, path: &str) -> Result<(), Rejection> {
-        let (name, rest) = match path.split_once('.') {
-            Some((name, rest)) => (name, Some(rest)),
-            None => (path, None),
-        };
-        let known = self.edges.iter().position(|edge| edge.name == name);
-        let at = known.unwrap_or(self.edges.len());
-        if known.is_none() {
-            self.edges.push(edge(model, from, name)?);
-        }
-        let edge = &mut self.edges[at];
-        match rest {
-            Some(rest) => edge.below.add(model, edge.to, rest),
-            None => Ok(()),
-        }
-    }
-
-    fn nodes(&self) -> usize {
-        self.edges.iter().map(|edge| 1 + edge.below.nodes()).sum()
-    }
-}
-
-/// All parts of a type at all depths, as in the response to a POST.
-pub(crate) fn parts(model: &Model, of: EntityId) -> Include {
-    let edges = model
-        .parts(of)
-        .map(|(to, column, name)| Edge {
-            name: name.to_owned(),
-            to,
-            column: column.column.clone(),
-            many: true,
-            below: parts(model, to),
-        })
-        .collect();
-    Include { edges }
-}
-
-fn edge(model: &Model, from: EntityId, name: &str) -> Result<Edge, Rejection> {
-    let edge = reference(model, from, name)
-        .or_else(|| inverse(model, from, name))
-        .ok_or_else(|| {
-            fault(format!(
-                "`{}` has no relation `{name}`",
-                model.entity(from).name
-            ))
+/// The members of a type and all its parts at all depths, as in the response to a POST.
+///
+/// # Errors
+/// None: the parts of an object have no rules of their own.
+pub(crate) fn with_parts(access: Access<'_>, of: EntityId) -> Result<Selection, Rejection> {
+    let mut selection = access.selection(of);
+    for (_, _, name) in access.model.parts(of) {
+        add(access, &mut selection, of, name, |part| {
+            with_parts(access, part)
         })?;
-    if !model.anonymous_may(edge.to, Action::Read) {
-        return Err(Rejection::Forbidden {
-            type_name: model.entity(edge.to).name.clone(),
-        });
     }
-    Ok(edge)
+    Ok(selection)
 }
 
-fn reference(model: &Model, from: EntityId, name: &str) -> Option<Edge> {
-    let column = model.entity(from).column(name)?;
-    let Kind::Reference { to, .. } = &column.kind else {
-        return None;
+fn select(
+    access: Access<'_>,
+    from: EntityId,
+    paths: &[&[&str]],
+    nodes: &mut usize,
+) -> Result<Selection, Rejection> {
+    let mut selection = access.selection(from);
+    for name in paths.iter().filter_map(|path| path.first()) {
+        if selection.related().any(|known| known.name == *name) {
+            continue;
+        }
+        *nodes += 1;
+        if *nodes > INCLUDES_MAX {
+            return Err(fault(format!(
+                "at most {INCLUDES_MAX} relations are allowed"
+            )));
+        }
+        let below = paths.iter().filter_map(|path| path.strip_prefix(&[*name]));
+        let below: Vec<_> = below.collect();
+        add(access, &mut selection, from, name, |to| {
+            select(access, to, &below, nodes)
+        })?;
+    }
+    Ok(selection)
+}
+
+/// An included object replaces its id. Clients read longer lists from their own collection.
+fn add(
+    access: Access<'_>,
+    selection: &mut Selection,
+    from: EntityId,
+    name: &str,
+    below: impl FnOnce(EntityId) -> Result<Selection, Rejection>,
+) -> Result<(), Rejection> {
+    let Some((link, rows)) = access.follow(from, name)? else {
+        let type_name = &access.model.entity(from).name;
+        return Err(fault(format!("`{type_name}` has no relation `{name}`")));
     };
-    Some(Edge {
-        name: name.to_owned(),
-        to: *to,
-        column: column.column.clone(),
-        many: false,
-        below: Include::default(),
-    })
-}
-
-fn inverse(model: &Model, from: EntityId, name: &str) -> Option<Edge> {
-    let (to, column, _) = model
-        .inverses(from)
-        .find(|(_, _, inverse)| *inverse == name)?;
-    Some(Edge {
-        name: name.to_owned(),
-        to,
-        column: column.column.clone(),
-        many: true,
-        below: Include::default(),
-    })
+    let below = below(link.to)?;
+    let returns = if link.many {
+        Returns::List(Page::first(Vec::new(), LIMIT_MAX), below)
+    } else {
+        Returns::Object(below)
+    };
+    selection.outputs.retain(|output| output.name() != name);
+    selection.add_related(name, link, Read { rows, returns });
+    Ok(())
 }
 
 fn fault(detail: String) -> Rejection {
-    Rejection::Query(vec![Fault::parameter("include", detail)])
+    Fault::parameter("include", detail).into()
 }
 
 #[cfg(test)]
@@ -147,24 +105,22 @@ mod tests {
     use super::*;
     use crate::fixture;
 
+    fn included(text: &str) -> Result<Selection, Rejection> {
+        Ok(fixture::list("shipments", &format!("include={text}"))?.selection)
+    }
+
     #[test]
     fn paths_with_the_same_beginning_share_their_relations() {
-        let model = fixture::model();
-        let shipment = model.by_path("shipments").unwrap();
-        let include = Include::parse(&model, shipment, "items.warehouse,product,items").unwrap();
-        let names: Vec<_> = include
-            .edges
-            .iter()
-            .map(|edge| (&*edge.name, edge.many))
-            .collect();
-        assert_eq!(names, [("items", true), ("product", false)]);
-        assert_eq!(include.edges[0].below.edges[0].name, "warehouse");
+        let selection = included("items.warehouse,product,items").unwrap();
+        let related = selection.related().map(|it| (&*it.name, it.read.cost()));
+        assert_eq!(
+            related.collect::<Vec<_>>(),
+            [("items", 400), ("product", 1)]
+        );
     }
 
     #[test]
     fn an_unknown_relation_is_rejected() {
-        let model = fixture::model();
-        let shipment = model.by_path("shipments").unwrap();
         for text in [
             "",
             "state",
@@ -173,20 +129,15 @@ mod tests {
             "customer",
             "product.shipments.items.warehouse",
         ] {
-            let result = Include::parse(&model, shipment, text);
-            assert!(matches!(result, Err(Rejection::Query(_))), "{text}");
+            assert!(matches!(included(text), Err(Rejection::Query(_))), "{text}");
         }
     }
 
     #[test]
     fn a_type_that_must_not_be_read_cannot_be_included() {
-        let model = fixture::model();
-        let shipment = model.by_path("shipments").unwrap();
         assert_eq!(
-            Include::parse(&model, shipment, "secret"),
-            Err(Rejection::Forbidden {
-                type_name: "Secret".into()
-            })
+            included("secret"),
+            Err(Rejection::Forbidden("Secret".into()))
         );
     }
 }

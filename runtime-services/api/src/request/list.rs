@@ -1,224 +1,182 @@
 //! Query of a list: filters, sort, page and included relations.
 
-use orlop_contract::types::{Entity, EntityId, Kind, Model, System};
+use orlop_contract::{
+    api::{IN_MAX, LIMIT_DEFAULT, SORT_MAX},
+    types::{EntityId, Kind},
+};
 
-use super::{Fault, Rejection, cursor::Cursor, include::Include};
+use super::{
+    Bounds, Fault, Rejection, include,
+    page::{self, Page, SortKey},
+};
 use crate::{
-    member::{self, Member},
+    access::{Access, Rows},
+    member::Member,
+    predicate::{Comparison, Condition, Predicate},
+    selection::Selection,
     value::Value,
 };
 
-pub(crate) const LIMIT_MAX: u32 = 200;
-pub(crate) const LIMIT_DEFAULT: u32 = 50;
-/// Maximum number of filters. Each is a condition that PostgreSQL checks for every row.
-const FILTERS_MAX: usize = 16;
-/// Maximum number of sort fields. Further ones rarely change the order.
-const SORT_MAX: usize = 3;
-/// Maximum number of values of one `in`, so that a URL stays below the usual 8 KiB.
-const IN_MAX: usize = 100;
+/// Maximum number of filters: enough for each operator on each field of the largest type.
+const FILTERS_MAX: usize = 500;
 
 /// Parsed query of a list.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct List {
-    pub(crate) filters: Vec<Filter>,
-    /// The last key is the id, so that the order is total.
-    pub(crate) sort: Vec<SortKey>,
-    pub(crate) limit: u32,
-    /// Sort values of the last object of the previous page.
-    pub(crate) after: Option<Vec<Value>>,
-    pub(crate) include: Include,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Filter {
-    pub(crate) member: Member,
-    pub(crate) condition: Condition,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Condition {
-    /// Equals one of the values. There is at least one.
-    In(Vec<Value>),
-    NotEqual(Value),
-    Compare(Comparison, Value),
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Comparison {
-    Less,
-    LessOrEqual,
-    Greater,
-    GreaterOrEqual,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct SortKey {
-    pub(crate) member: Member,
-    pub(crate) descending: bool,
+    pub(crate) rows: Rows,
+    pub(crate) page: Page,
+    pub(crate) selection: Selection,
 }
 
 impl List {
-    /// Cursor after the object with these sort values.
-    pub(crate) fn cursor(&self, values: Vec<Option<String>>) -> Cursor {
-        Cursor {
-            sort: sort_text(&self.sort),
-            values,
-        }
-    }
-
     /// Parses the percent-encoded query.
     ///
     /// # Errors
-    /// All parameters that are not valid, or the type that must not be read.
-    pub(crate) fn parse(model: &Model, id: EntityId, query: &str) -> Result<Self, Rejection> {
-        let entity = model.entity(id);
-        let mut faults = Vec::new();
-        let mut list = Self {
-            filters: Vec::new(),
-            sort: Vec::new(),
-            limit: LIMIT_DEFAULT,
-            after: None,
-            include: Include::default(),
-        };
-        let mut after = None;
+    /// All parameters that are not valid, or the type or field that must not be read.
+    pub(crate) fn parse(
+        access: Access<'_>,
+        bounds: Bounds,
+        entity: EntityId,
+        query: &str,
+    ) -> Result<Self, Rejection> {
+        let rows = access.rows(entity)?;
+        let mut parser = Parser::new(access, entity);
+        let (mut limit, mut sort) = (LIMIT_DEFAULT, Vec::new());
+        let (mut after, mut included) = (None, None);
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
-            let outcome = match name.as_ref() {
-                "limit" => limit(&value).map(|limit| list.limit = limit),
-                "sort" => sort(entity, &value).map(|sort| list.sort = sort),
-                "after" => {
-                    after = Some(value.into_owned());
-                    Ok(())
+            match name.as_ref() {
+                "limit" => {
+                    let checked = page::check_limit(value.parse().ok());
+                    limit = parser.keep("limit", checked).unwrap_or(limit);
                 }
-                "include" => {
-                    list.include = Include::parse(model, id, &value)?;
-                    Ok(())
-                }
-                name => filter(entity, name, &value).map(|filter| list.filters.push(filter)),
-            };
-            faults.extend(outcome.err());
-        }
-        if list.filters.len() > FILTERS_MAX {
-            faults.push(Fault::parameter(
-                list.filters[FILTERS_MAX].member.name.clone(),
-                format!("at most {FILTERS_MAX} filters are allowed"),
-            ));
-        }
-        add_id(&mut list.sort);
-        if let Some(text) = after {
-            match position(&list.sort, &text) {
-                Some(values) => list.after = Some(values),
-                None => faults.push(Fault::parameter(
-                    "after",
-                    "must be the `next` of a list with the same sort",
-                )),
+                "sort" => sort = parser.sort(&value)?,
+                "after" => after = Some(value),
+                "include" => included = Some(value),
+                name => parser.filter(name, &value)?,
             }
         }
-        if faults.is_empty() {
-            Ok(list)
-        } else {
-            Err(Rejection::Query(faults))
+        let selection = include::parse(access, bounds, entity, included.as_deref())?;
+        let mut page = Page::first(sort, limit);
+        page.looks_ahead = true;
+        if let Some(cursor) = after {
+            parser.keep("after", page.begin_after(&cursor));
         }
+        let rows = rows.and(parser.finish()?);
+        bounds.check_cost(selection.cost().saturating_mul(limit.into()))?;
+        Ok(Self {
+            rows,
+            page,
+            selection,
+        })
+    }
+
+    /// Sort keys that the cursor needs, but that the objects do not contain.
+    pub(crate) fn unselected_keys(&self) -> impl Iterator<Item = &Member> {
+        let keys = self.page.sort.iter().map(|key| &key.member);
+        keys.filter(|member| self.selection.position(member).is_none())
     }
 }
 
-fn limit(text: &str) -> Result<u32, Fault> {
-    text.parse()
-        .ok()
-        .filter(|limit| (1..=LIMIT_MAX).contains(limit))
-        .ok_or_else(|| Fault::parameter("limit", format!("must be 1 to {LIMIT_MAX}")))
+/// Parses a query that has only filters.
+///
+/// # Errors
+/// As [`List::parse`].
+pub(crate) fn filtered(
+    access: Access<'_>,
+    entity: EntityId,
+    query: &str,
+) -> Result<Rows, Rejection> {
+    let rows = access.rows(entity)?;
+    let mut parser = Parser::new(access, entity);
+    for (name, value) in form_urlencoded::parse(query.as_bytes()) {
+        parser.filter(&name, &value)?;
+    }
+    Ok(rows.and(parser.finish()?))
 }
 
-fn sort(entity: &Entity, text: &str) -> Result<Vec<SortKey>, Fault> {
-    let mut keys: Vec<SortKey> = Vec::new();
-    for key in text.split(',') {
-        let (name, descending) = match key.strip_prefix('-') {
-            Some(name) => (name, true),
-            None => (key, false),
+/// Collects filters and faults. Its methods fail only if the caller cannot read a field.
+struct Parser<'a> {
+    access: Access<'a>,
+    entity: EntityId,
+    filters: Vec<Predicate>,
+    faults: Vec<Fault>,
+}
+
+impl<'a> Parser<'a> {
+    fn new(access: Access<'a>, entity: EntityId) -> Self {
+        Self {
+            access,
+            entity,
+            filters: Vec::new(),
+            faults: Vec::new(),
+        }
+    }
+
+    fn finish(self) -> Result<Predicate, Rejection> {
+        if self.faults.is_empty() {
+            return Ok(Predicate::all(self.filters));
+        }
+        Err(Rejection::Query(self.faults))
+    }
+
+    fn keep<T>(&mut self, parameter: &str, outcome: Result<T, impl Into<String>>) -> Option<T> {
+        let fault = |detail| self.faults.push(Fault::parameter(parameter, detail));
+        outcome.map_err(fault).ok()
+    }
+
+    fn member(&mut self, parameter: &str, name: &str) -> Result<Option<Member>, Rejection> {
+        let type_name = &self.access.model.entity(self.entity).name;
+        let member = self.access.member(self.entity, name)?;
+        let member = member.ok_or_else(|| format!("`{type_name}` has no field `{name}`"));
+        Ok(self.keep(parameter, member))
+    }
+
+    fn sort(&mut self, text: &str) -> Result<Vec<SortKey>, Rejection> {
+        let mut keys = Vec::new();
+        for key in text.split(',').take(SORT_MAX + 1) {
+            let descending = key.starts_with('-');
+            let Some(member) = self.member("sort", &key[usize::from(descending)..])? else {
+                return Ok(Vec::new());
+            };
+            keys.push(SortKey { member, descending });
+        }
+        let checked = page::check_sort(&keys).map(|()| keys);
+        Ok(self.keep("sort", checked).unwrap_or_default())
+    }
+
+    fn filter(&mut self, parameter: &str, text: &str) -> Result<(), Rejection> {
+        let (name, operator) = match parameter.split_once('.') {
+            Some((name, operator)) => (name, Some(operator)),
+            None => (parameter, None),
         };
-        let member = member::named(entity, name).ok_or_else(|| {
-            Fault::parameter("sort", format!("`{}` has no field `{name}`", entity.name))
-        })?;
-        if keys.iter().any(|other| other.member.name == member.name) {
-            let detail = format!("`{name}` is listed twice");
-            return Err(Fault::parameter("sort", detail));
+        if let Some(member) = self.member(parameter, name)?
+            && let Some(condition) = self.keep(parameter, condition(&member.kind, operator, text))
+        {
+            if self.filters.len() == FILTERS_MAX {
+                let detail = format!("at most {FILTERS_MAX} filters are allowed");
+                self.faults.push(Fault::parameter(name, detail));
+            }
+            self.filters
+                .push(Predicate::Is(Box::new(member), condition));
         }
-        keys.push(SortKey { member, descending });
+        Ok(())
     }
-    if keys.len() > SORT_MAX {
-        let detail = format!("at most {SORT_MAX} fields are allowed");
-        return Err(Fault::parameter("sort", detail));
-    }
-    Ok(keys)
 }
 
-/// Makes the id the last key. Keys after the id would have no effect.
-fn add_id(sort: &mut Vec<SortKey>) {
-    let id = System::Id.name();
-    if let Some(at) = sort.iter().position(|key| key.member.name == id) {
-        sort.truncate(at + 1);
-        return;
-    }
-    let descending = sort.last().is_some_and(|key| key.descending);
-    sort.push(SortKey {
-        member: member::system(System::Id),
-        descending,
-    });
-}
-
-fn position(sort: &[SortKey], text: &str) -> Option<Vec<Value>> {
-    let cursor = Cursor::decode(text)?;
-    if cursor.sort != sort_text(sort) || cursor.values.len() != sort.len() {
-        return None;
-    }
-    sort.iter()
-        .zip(cursor.values)
-        .map(|(key, value)| match value {
-            Some(text) => Value::from_text(&key.member.kind, &text).ok(),
-            None => key.member.nullable.then_some(Value::Null),
-        })
-        .collect()
-}
-
-fn sort_text(sort: &[SortKey]) -> String {
-    let keys: Vec<_> = sort
-        .iter()
-        .map(|key| {
-            let sign = if key.descending { "-" } else { "" };
-            format!("{sign}{}", key.member.name)
-        })
-        .collect();
-    keys.join(",")
-}
-
-fn filter(entity: &Entity, parameter: &str, text: &str) -> Result<Filter, Fault> {
-    let fault = |detail: String| Fault::parameter(parameter, detail);
-    let (name, operator) = match parameter.split_once('.') {
-        Some((name, operator)) => (name, Some(operator)),
-        None => (parameter, None),
-    };
-    let member = member::named(entity, name)
-        .ok_or_else(|| fault(format!("`{}` has no field `{name}`", entity.name)))?;
-    let value = |text: &str| value(&member.kind, text).map_err(fault);
-    let compare = |comparison| value(text).map(|value| Condition::Compare(comparison, value));
-    let condition = match operator {
-        None => Condition::In(vec![value(text)?]),
+fn condition(kind: &Kind, operator: Option<&str>, text: &str) -> Result<Condition, String> {
+    Ok(match operator {
+        None => Condition::In(vec![value(kind, text)?]),
         Some("in") => {
-            let texts = split(text).map_err(fault)?;
-            let values: Result<_, _> = texts.iter().map(|text| value(text)).collect();
-            Condition::In(values?)
+            let values = split(text)?.into_iter().map(|text| value(kind, &text));
+            Condition::In(values.collect::<Result<_, _>>()?)
         }
-        Some("ne") => Condition::NotEqual(value(text)?),
-        Some("lt") => compare(Comparison::Less)?,
-        Some("lte") => compare(Comparison::LessOrEqual)?,
-        Some("gt") => compare(Comparison::Greater)?,
-        Some("gte") => compare(Comparison::GreaterOrEqual)?,
-        Some(_) => {
-            return Err(fault(
-                "the operators are ne, lt, lte, gt, gte and in".to_owned(),
-            ));
+        Some("ne") => Condition::NotEqual(value(kind, text)?),
+        Some(other) => {
+            let comparison = Comparison::named(other);
+            let comparison = comparison.ok_or("the operators are ne, lt, lte, gt, gte and in")?;
+            Condition::Compare(comparison, value(kind, text)?)
         }
-    };
-    Ok(Filter { member, condition })
+    })
 }
 
 /// Parses one value. A `+` that is not percent-encoded arrives as a space, and a space before the
@@ -280,8 +238,7 @@ mod tests {
     use crate::fixture;
 
     fn parse(query: &str) -> Result<List, Rejection> {
-        let model = fixture::model();
-        List::parse(&model, model.by_path("products").unwrap(), query)
+        fixture::list("products", query)
     }
 
     fn faults(query: &str) -> Vec<String> {
@@ -293,9 +250,10 @@ mod tests {
 
     /// Conditions of the only filter of a query.
     fn condition(query: &str) -> Condition {
-        let mut filters = parse(query).unwrap().filters;
-        assert_eq!(filters.len(), 1, "{query}");
-        filters.remove(0).condition
+        match parse(query).unwrap().rows.predicate() {
+            Predicate::Is(_, condition) => condition.clone(),
+            other => panic!("{query} has not one filter: {other:?}"),
+        }
     }
 
     fn texts(texts: &[&str]) -> Condition {
@@ -306,17 +264,17 @@ mod tests {
     #[test]
     fn an_empty_query_sorts_by_id() {
         let list = parse("").unwrap();
-        assert_eq!(sort_text(&list.sort), "id");
-        assert_eq!(list.limit, 50);
+        assert_eq!(list.page.sort_text(), "id");
+        assert_eq!(list.page.limit, 50);
     }
 
     #[test]
     fn the_id_is_sorted_in_the_direction_of_the_last_key() {
         assert_eq!(
-            sort_text(&parse("sort=price,-sku").unwrap().sort),
+            parse("sort=price,-sku").unwrap().page.sort_text(),
             "price,-sku,-id"
         );
-        assert_eq!(sort_text(&parse("sort=-id,price").unwrap().sort), "-id");
+        assert_eq!(parse("sort=-id,price").unwrap().page.sort_text(), "-id");
     }
 
     #[test]
@@ -409,9 +367,7 @@ mod tests {
     fn a_cursor_of_another_sort_is_rejected() {
         let list = parse("sort=price").unwrap();
         let id = "67e55044-10b1-426f-9247-bb680e5fe0c8";
-        let cursor = list
-            .cursor(vec![Some("1.5".into()), Some(id.into())])
-            .encode();
+        let cursor = list.page.cursor(&["1.5".into(), id.into()]);
         assert!(parse(&format!("sort=price&after={cursor}")).is_ok());
         assert_eq!(
             faults(&format!("sort=-price&after={cursor}")),

@@ -1,83 +1,60 @@
 //! JSON of objects, built by PostgreSQL in the statement that reads them.
 
-use orlop_contract::types::{EntityId, Kind, Model};
+use orlop_contract::types::Kind;
 
-use super::Aliases;
+use super::{Builder, rows::Origin};
 use crate::{
-    member::{self, Member},
-    request::include::{Edge, Include},
+    member::Member,
+    selection::{Form, Output, Read, Returns, Selection},
 };
 
-/// Maximum number of objects in an included list. Clients read longer lists from their own
-/// collection.
-pub(crate) const INCLUDED_MAX: u32 = 200;
-
-/// SQL expression for the row `alias` as a JSON object, with included objects.
-pub(super) fn object(
-    model: &Model,
-    entity: EntityId,
-    alias: &str,
-    include: &Include,
-    aliases: &mut Aliases,
-) -> String {
-    let mut members: Vec<String> = Vec::new();
-    for member in member::all(model.entity(entity)) {
-        // An included object replaces its id.
-        if !include.replaces(&member.name) {
-            members.push(format!("{} as \"{}\"", scalar(alias, &member), member.name));
+impl Builder<'_> {
+    /// Expression for the selected values of the row `alias`.
+    pub(super) fn object(&mut self, selection: &Selection, alias: &str) -> String {
+        let values = selection.outputs.iter().map(|output| {
+            let value = match output {
+                Output::Member(member) => scalar(alias, member),
+                Output::Related(related) => self.read(&related.read, Some((alias, &related.link))),
+            };
+            match selection.form {
+                Form::Named => format!("{value} as \"{}\"", output.name()),
+                Form::Positional => value,
+            }
+        });
+        let values = values.collect::<Vec<_>>().join(", ");
+        match selection.form {
+            Form::Named => {
+                let row = self.alias();
+                format!("(select row_to_json({row}) from (select {values}) {row})")
+            }
+            Form::Positional => format!("json_build_array({values})"),
         }
     }
-    for edge in &include.edges {
-        let value = included(model, alias, edge, aliases);
-        members.push(format!("{value} as \"{}\"", edge.name));
-    }
-    let row = aliases.next();
-    format!(
-        "(select row_to_json({row}) from (select {}) {row})",
-        members.join(", ")
-    )
-}
 
-/// SQL expression for one included object, or for an array of them.
-pub(super) fn included(model: &Model, from: &str, edge: &Edge, aliases: &mut Aliases) -> String {
-    if edge.many {
-        many(model, from, edge, aliases)
-    } else {
-        one(model, from, edge, aliases)
+    /// Expression for one object, an array of objects or their number.
+    pub(super) fn read(&mut self, read: &Read, origin: Origin<'_>) -> String {
+        let alias = self.alias();
+        let (value, page) = match &read.returns {
+            Returns::Object(selection) => (self.object(selection, &alias), None),
+            Returns::List(page, selection) => (self.object(selection, &alias), Some(page)),
+            Returns::Count => ("count(*)".to_owned(), None),
+        };
+        let rows = self.rows(&read.rows, &alias, origin, page);
+        match page {
+            Some(_) => format!("array_to_json(array(select {value} {rows}))"),
+            None => format!("(select {value} {rows})"),
+        }
     }
 }
 
 /// `store::json` writes the same text for the rows of lists.
 fn scalar(alias: &str, member: &Member) -> String {
-    let column = format!("{alias}.\"{}\"", member.column);
+    let column = &member.column;
     match member.kind {
-        Kind::Decimal { .. } => format!("{column}::text"),
-        Kind::Timestamp => {
-            format!("to_char({column} at time zone 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.US\"Z\"')")
-        }
-        _ => column,
+        Kind::Decimal { .. } => format!("{alias}.\"{column}\"::text"),
+        Kind::Timestamp => format!(
+            "to_char({alias}.\"{column}\" at time zone 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.US\"Z\"')"
+        ),
+        _ => format!("{alias}.\"{column}\""),
     }
-}
-
-fn one(model: &Model, from: &str, edge: &Edge, aliases: &mut Aliases) -> String {
-    let alias = aliases.next();
-    let object = object(model, edge.to, &alias, &edge.below, aliases);
-    format!(
-        "(select {object} from \"{}\" {alias} where {alias}.\"id\" = {from}.\"{}\")",
-        model.entity(edge.to).table,
-        edge.column
-    )
-}
-
-fn many(model: &Model, from: &str, edge: &Edge, aliases: &mut Aliases) -> String {
-    let alias = aliases.next();
-    let list = aliases.next();
-    let object = object(model, edge.to, &alias, &edge.below, aliases);
-    format!(
-        "(select coalesce(json_agg({list}.o order by {list}.\"id\"), '[]') from \
-         (select {object} as o, {alias}.\"id\" from \"{}\" {alias} \
-         where {alias}.\"{}\" = {from}.\"id\" order by {alias}.\"id\" limit {INCLUDED_MAX}) {list})",
-        model.entity(edge.to).table,
-        edge.column
-    )
 }

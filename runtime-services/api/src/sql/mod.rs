@@ -6,18 +6,19 @@
 mod json;
 pub(crate) mod key_prefix;
 pub(crate) mod migration;
+mod rows;
 pub(crate) mod schema;
 pub(crate) mod select;
 pub(crate) mod write;
 
-pub(crate) use json::INCLUDED_MAX;
-
-use std::fmt::Write as _;
-
-use orlop_contract::types::Kind;
+use orlop_contract::types::{Kind, Model};
 use tokio_postgres::types::Type;
 
 use crate::value::{Value, parameter_type};
+
+/// Longest statement that a connection keeps. Clients choose how long a statement is, and its plan
+/// needs about thirty times as much memory in PostgreSQL.
+const PREPARED_BYTES_MAX: usize = 8 << 10;
 
 /// Statement with its parameters.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -29,30 +30,27 @@ pub(crate) struct Sql {
     pub(crate) is_prepared: bool,
 }
 
-impl Sql {
-    fn prepared() -> Self {
+/// Collects the parameters of a statement while its text is composed.
+#[derive(Debug)]
+struct Builder<'a> {
+    model: &'a Model,
+    parameters: Vec<(Value, Type)>,
+    aliases: usize,
+}
+
+impl<'a> Builder<'a> {
+    fn new(model: &'a Model) -> Self {
         Self {
-            is_prepared: true,
-            ..Self::default()
+            model,
+            parameters: Vec::new(),
+            aliases: 0,
         }
     }
 
-    fn push(&mut self, text: &str) -> &mut Self {
-        self.text.push_str(text);
-        self
-    }
-
-    fn identifier(&mut self, name: &str) -> &mut Self {
-        self.text.push('"');
-        self.text.push_str(name);
-        self.text.push('"');
-        self
-    }
-
-    /// Adds a parameter and writes its placeholder.
-    fn bind(&mut self, kind: &Kind, value: Value) -> &mut Self {
-        let placeholder = self.parameter(kind, value);
-        self.push(&placeholder)
+    /// Returns a new alias of a table: `t0`, `t1`, ...
+    fn alias(&mut self) -> String {
+        self.aliases += 1;
+        format!("t{}", self.aliases - 1)
     }
 
     /// Adds a parameter and returns its placeholder, such as `$1`. A Decimal is sent as text, which
@@ -66,35 +64,17 @@ impl Sql {
         format!("${}{cast}", self.parameters.len())
     }
 
-    fn bind_id(&mut self, id: uuid::Uuid) -> &mut Self {
-        self.bind(&Kind::Uuid, Value::Uuid(id))
+    fn ids(&mut self, ids: &[uuid::Uuid]) -> String {
+        let value = Value::Uuids(ids.to_vec());
+        self.parameters.push((value, Type::UUID_ARRAY));
+        format!("${}", self.parameters.len())
     }
 
-    fn bind_ids(&mut self, ids: &[uuid::Uuid]) -> &mut Self {
-        self.parameters
-            .push((Value::Uuids(ids.to_vec()), Type::UUID_ARRAY));
-        // Writing to a String does not fail.
-        let _written = write!(self.text, "${}", self.parameters.len());
-        self
-    }
-
-    fn bind_int(&mut self, number: i64) -> &mut Self {
-        let kind = Kind::Int {
-            min: i64::MIN,
-            max: i64::MAX,
-        };
-        self.bind(&kind, Value::Int(number))
-    }
-}
-
-/// Generates table aliases: `t0`, `t1`, ...
-#[derive(Debug, Default)]
-struct Aliases(usize);
-
-impl Aliases {
-    fn next(&mut self) -> String {
-        let alias = format!("t{}", self.0);
-        self.0 += 1;
-        alias
+    fn finish(self, text: String) -> Sql {
+        Sql {
+            is_prepared: text.len() <= PREPARED_BYTES_MAX,
+            text,
+            parameters: self.parameters,
+        }
     }
 }

@@ -1,153 +1,186 @@
-//! Statements that write. Each returns id, version and JSON of the rows that it changed.
+//! Statements that write, and that check and lock before a write.
+//!
+//! Each write returns for its rows: the id, the version, the JSON for the caller, and the JSON of
+//! all members if the type has events.
 
-use orlop_contract::types::{EntityId, Model, System};
+use orlop_contract::types::{EntityId, Kind, Model};
 use uuid::Uuid;
 
-use super::{Aliases, Sql, json};
-use crate::request::{
-    body::{Change, NewObject},
-    etag::Precondition,
-    include::Include,
+use super::{Builder, Sql};
+use crate::{
+    access::write::{Check, Target},
+    member,
+    predicate::Predicate,
+    request::{
+        body::{Change, NewObject},
+        etag::Precondition,
+    },
+    selection::Selection,
+    value::Value,
 };
 
-/// Inserts objects of one type. There must be at least one.
-pub(crate) fn insert(model: &Model, entity: EntityId, objects: &[&NewObject]) -> Sql {
-    let declared = model.entity(entity);
-    let mut sql = Sql {
-        // The text depends on the number of objects, and few numbers are used again.
-        is_prepared: objects.len() == 1,
-        ..Sql::default()
-    };
-    sql.push("with t0 as (insert into ")
-        .identifier(&declared.table)
-        .push(" (\"id\"");
-    for column in &declared.columns {
-        sql.push(", ").identifier(&column.column);
-    }
-    sql.push(") values ");
-    for (at, object) in objects.iter().enumerate() {
-        sql.push(if at > 0 { ", (" } else { "(" })
-            .bind_id(object.id);
-        for (column, value) in declared.columns.iter().zip(&object.values) {
-            sql.push(", ").bind(&column.kind, value.clone());
-        }
-        sql.push(")");
-    }
-    push_returning(&mut sql, model, entity);
-    sql
-}
-
-/// Updates one object if the precondition is met. Otherwise it changes no row.
-pub(crate) fn update(
+/// Inserts objects of one type. There must be at least one. `answer` must be flat.
+pub(crate) fn insert(
     model: &Model,
     entity: EntityId,
-    id: Uuid,
-    changes: &[Change],
-    precondition: &Precondition,
+    objects: &[&NewObject],
+    answer: Option<&Selection>,
 ) -> Sql {
     let declared = model.entity(entity);
-    let mut sql = Sql::prepared();
-    sql.push("with t0 as (update ")
-        .identifier(&declared.table)
-        .push(" set ");
-    for (at, value) in changes {
-        let column = &declared.columns[*at];
-        sql.identifier(&column.column)
-            .push(" = ")
-            .bind(&column.kind, value.clone())
-            .push(", ");
-    }
-    let (version, updated_at) = (System::Version.column(), System::UpdatedAt.column());
-    sql.push(&format!(
-        "\"{version}\" = \"{version}\" + 1, \"{updated_at}\" = now() where \"id\" = "
-    ))
-    .bind_id(id);
-    if let Precondition::Version(versions) = precondition {
-        sql.push(" and \"version\" in (null");
-        for version in versions {
-            sql.push(", ").bind_int(*version);
+    let mut builder = Builder::new(model);
+    let mut columns = vec!["id"];
+    columns.extend(declared.columns.iter().map(|it| it.column.as_str()));
+    let rows = objects.iter().map(|object| {
+        let mut values = vec![builder.parameter(&Kind::Uuid, Value::Uuid(object.id))];
+        for (column, value) in declared.columns.iter().zip(&object.values) {
+            values.push(builder.parameter(&column.kind, value.clone()));
         }
-        sql.push(")");
+        format!("({})", values.join(", "))
+    });
+    let insert = format!(
+        "insert into \"{}\" (\"{}\") values {}",
+        declared.table,
+        columns.join("\", \""),
+        rows.collect::<Vec<_>>().join(", ")
+    );
+    Sql {
+        // The text depends on the number of objects, and few numbers are used again.
+        is_prepared: objects.len() == 1,
+        ..returning(builder, &insert, entity, answer)
     }
-    push_returning(&mut sql, model, entity);
-    sql
 }
 
-/// Locks one object against changes and new references, and returns its version.
-pub(crate) fn lock(model: &Model, entity: EntityId, id: Uuid) -> Sql {
-    let mut sql = Sql::prepared();
-    sql.push("select \"version\" from ")
-        .identifier(&model.entity(entity).table)
-        .push(" where \"id\" = ")
-        .bind_id(id)
-        .push(" for update");
-    sql
+/// Updates one object if the precondition is met. Otherwise it changes no row. `answer` must be
+/// flat.
+pub(crate) fn update(
+    model: &Model,
+    target: &Target,
+    changes: &[Change],
+    answer: Option<&Selection>,
+) -> Sql {
+    let entity = target.rows.entity();
+    let declared = model.entity(entity);
+    let mut builder = Builder::new(model);
+    let changes = changes.iter().map(|(at, value)| {
+        let column = &declared.columns[*at];
+        let value = builder.parameter(&column.kind, value.clone());
+        format!("\"{}\" = {value}, ", column.column)
+    });
+    let changes = changes.collect::<Vec<_>>().concat();
+    let id = builder.parameter(&Kind::Uuid, Value::Uuid(target.id));
+    let versions = match &target.precondition {
+        Precondition::Exists => String::new(),
+        Precondition::Version(versions) => {
+            let kind = Kind::Int {
+                min: 0,
+                max: i64::MAX,
+            };
+            let mut listed = vec!["null".to_owned()];
+            listed.extend(
+                versions
+                    .iter()
+                    .map(|it| builder.parameter(&kind, Value::Int(*it))),
+            );
+            format!(" and \"version\" in ({})", listed.join(", "))
+        }
+    };
+    let update = format!(
+        "update \"{}\" set {changes}\"version\" = \"version\" + 1, \"updated_at\" = now() \
+         where \"id\" = {id}{versions}",
+        declared.table
+    );
+    returning(builder, &update, entity, answer)
+}
+
+/// Locks one object against changes and new references. Columns: the result of each check, then
+/// the version. An object that does not exist for the caller gives no row.
+pub(crate) fn lock(model: &Model, target: &Target) -> Sql {
+    let mut builder = Builder::new(model);
+    let alias = builder.alias();
+    let mut columns = results(&mut builder, &alias, &target.checks);
+    columns.push(format!("{alias}.\"version\""));
+    let rows = target.rows.clone().and(Predicate::id(target.id));
+    let rows = builder.rows(&rows, &alias, None, None);
+    builder.finish(format!("select {} {rows} for update", columns.join(", ")))
+}
+
+/// Runs the checks of a new object, which refer to no row of its own. Columns: their results.
+pub(crate) fn check(model: &Model, checks: &[Check]) -> Sql {
+    let mut builder = Builder::new(model);
+    let columns = results(&mut builder, "", checks);
+    builder.finish(format!("select {}", columns.join(", ")))
+}
+
+fn results(builder: &mut Builder<'_>, alias: &str, checks: &[Check]) -> Vec<String> {
+    let results = checks
+        .iter()
+        .map(|it| builder.predicate(alias, &it.predicate));
+    results
+        .map(|result| format!("({result}) is true"))
+        .collect()
 }
 
 /// Locks the parts of locked objects, and returns their ids.
 pub(crate) fn lock_parts(model: &Model, part: EntityId, column: &str, parents: &[Uuid]) -> Sql {
-    let mut sql = Sql::prepared();
-    sql.push("select \"id\" from ")
-        .identifier(&model.entity(part).table)
-        .push(" where ")
-        .identifier(column);
-    push_any(&mut sql, parents);
-    sql.push(" order by \"id\" for update");
-    sql
+    let mut builder = Builder::new(model);
+    let (table, parents) = (&model.entity(part).table, builder.ids(parents));
+    builder.finish(format!(
+        "select \"id\" from \"{table}\" where \"{column}\" = any({parents}) order by \"id\" for update"
+    ))
 }
 
 /// Deletes objects, and returns them as they were.
 pub(crate) fn delete(model: &Model, entity: EntityId, ids: &[Uuid]) -> Sql {
-    let mut sql = Sql::prepared();
-    sql.push("with t0 as (delete from ")
-        .identifier(&model.entity(entity).table)
-        .push(" where \"id\"");
-    push_any(&mut sql, ids);
-    push_returning(&mut sql, model, entity);
-    sql
+    let mut builder = Builder::new(model);
+    let (table, ids) = (&model.entity(entity).table, builder.ids(ids));
+    let delete = format!("delete from \"{table}\" where \"id\" = any({ids})");
+    returning(builder, &delete, entity, None)
 }
 
-fn push_any(sql: &mut Sql, ids: &[Uuid]) {
-    sql.push(" = any(");
-    sql.bind_ids(ids).push(")");
-}
-
-fn push_returning(sql: &mut Sql, model: &Model, entity: EntityId) {
-    let mut aliases = Aliases::default();
-    let alias = aliases.next();
-    let object = json::object(model, entity, &alias, &Include::default(), &mut aliases);
-    sql.push(&format!(
-        " returning *) select {alias}.\"id\", {alias}.\"version\", {object}::text from {alias}"
-    ));
+fn returning(
+    mut builder: Builder<'_>,
+    write: &str,
+    entity: EntityId,
+    answer: Option<&Selection>,
+) -> Sql {
+    let declared = builder.model.entity(entity);
+    let alias = builder.alias();
+    let whole = (!declared.events.is_empty()).then(|| Selection::named(member::all(declared)));
+    let [answer, whole] = [answer, whole.as_ref()]
+        .map(|it| it.map_or_else(|| "null".to_owned(), |it| builder.object(it, &alias)));
+    builder.finish(format!(
+        "with {alias} as ({write} returning *) \
+         select {alias}.\"id\", {alias}.\"version\", {answer}::text, {whole}::text from {alias}"
+    ))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{fixture, request::body, value::Value};
+    use crate::{
+        access::{Caller, Rows},
+        fixture,
+        request::body,
+    };
 
     #[test]
     fn writes_return_the_changed_rows() {
-        let model = fixture::model();
+        let (policy, caller) = (fixture::policy(), Caller::default());
+        let (model, access) = (&policy.model, policy.of(&caller));
         let warehouse = model.by_path("warehouses").unwrap();
-        let object = body::create(
-            &model,
-            warehouse,
-            &serde_json::json!({"number": 7}),
-            &mut Uuid::nil,
-        )
-        .unwrap();
+        let json = serde_json::json!({"number": 7});
+        let object = body::create(access, warehouse, &json, &mut Uuid::nil).unwrap();
+        let target = Target {
+            id: Uuid::nil(),
+            rows: Rows::unchecked(warehouse, Predicate::TRUE),
+            checks: Vec::new(),
+            precondition: Precondition::Version(vec![3]),
+        };
+        let answer = access.selection(warehouse);
         let texts = [
-            insert(&model, warehouse, &[&object, &object]).text,
-            update(
-                &model,
-                warehouse,
-                Uuid::nil(),
-                &[(0, Value::Int(8))],
-                &Precondition::Version(vec![3]),
-            )
-            .text,
-            delete(&model, warehouse, &[Uuid::nil()]).text,
+            insert(model, warehouse, &[&object, &object], Some(&answer)).text,
+            update(model, &target, &[(0, Value::Int(8))], Some(&answer)).text,
+            delete(model, warehouse, &[Uuid::nil()]).text,
         ];
         insta::assert_snapshot!(texts.join("\n\n"));
     }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use orlop_contract::types::{IndexKind, Kind, Model};
+use orlop_contract::types::{Column, Entity, IndexKind, Kind, Model};
 
 use crate::sql::{migration::reference_name, schema::index_name};
 
@@ -47,13 +47,9 @@ impl Constraints {
                 }
             }
             for column in &entity.columns {
-                if let Kind::Reference { to, .. } = column.kind {
-                    let to = &model.entity(to).name;
+                if let Kind::Reference { .. } = column.kind {
                     let constraint = Constraint::Reference {
-                        missing: format!(
-                            "`{}` of {} must be the id of an existing {to}",
-                            column.name, entity.name
-                        ),
+                        missing: missing(model, entity, column),
                         in_use: format!(
                             "`{}` of another {} refers to it",
                             column.name, entity.name
@@ -76,4 +72,16 @@ impl Constraints {
     pub(super) fn is_replaced(&self, index: &str) -> bool {
         self.replaced_indexes.contains(index)
     }
+}
+
+/// Message for a reference to an object that does not exist.
+pub(super) fn missing(model: &Model, entity: &Entity, column: &Column) -> String {
+    let to = match column.kind {
+        Kind::Reference { to, .. } => &model.entity(to).name,
+        _ => "object",
+    };
+    format!(
+        "`{}` of {} must be the id of an existing {to}",
+        column.name, entity.name
+    )
 }

@@ -12,6 +12,8 @@ use super::constraint::{Constraint, Constraints};
 pub(crate) enum StoreError {
     #[error("the object does not exist")]
     NotFound,
+    #[error("no access rule of {0} allows the write")]
+    Forbidden(String),
     /// The object does not have the version of the precondition.
     #[error("the object has changed")]
     VersionChanged,
@@ -24,6 +26,8 @@ pub(crate) enum StoreError {
     KeyInUse,
     #[error("the Idempotency-Key was used for another request")]
     KeyReused,
+    #[error("the statement has too many parameters")]
+    TooManyValues,
     #[error("a text is too long for index {index}")]
     TextTooLong { index: String },
     /// The request had no effect and can be repeated on another connection. Code that runs after a

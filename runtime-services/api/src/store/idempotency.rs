@@ -7,9 +7,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use deadpool_postgres::{Pool, Transaction};
+use sha2::{Digest as _, Sha256};
 use tokio_util::sync::CancellationToken;
 
 use super::StoreError;
+use crate::{access::Access, request::etag};
 
 /// Table of the responses. The migration creates it.
 pub(super) const SCHEMA: &str = "
@@ -34,10 +36,10 @@ const DELETED_MAX: i64 = 5_000;
 /// Request with an `Idempotency-Key`.
 #[derive(Clone, Debug)]
 pub(crate) struct IdempotentRequest {
-    pub(crate) route: String,
-    pub(crate) key: String,
-    /// Hash of the body.
-    pub(crate) fingerprint: String,
+    route: String,
+    key: String,
+    /// Hash of the body, and of the fields that the response hides.
+    fingerprint: String,
 }
 
 /// Response to a creation.
@@ -49,6 +51,22 @@ pub(crate) struct Created {
 }
 
 impl IdempotentRequest {
+    /// Each user has keys of their own. A user who has lost the right to read a field does not get
+    /// the stored response that contains it.
+    pub(crate) fn new(collection: &str, key: String, body: &[u8], access: Access<'_>) -> Self {
+        let user = access
+            .caller
+            .identity()
+            .map(|it| Sha256::digest(&it.subject));
+        let user = user.map_or_else(String::new, |hash| format!(" {hash:x}"));
+        let hidden = access.hidden_fields();
+        Self {
+            route: format!("POST {collection}{user}"),
+            key,
+            fingerprint: etag::fingerprint(&[body, hidden.as_bytes()].concat()),
+        }
+    }
+
     /// Locks the key until the end of the transaction, and returns the stored response if there is
     /// one.
     pub(super) async fn begin(

@@ -2,6 +2,7 @@
 
 use std::error::Error;
 
+use jiff::fmt::temporal::DateTimePrinter;
 use orlop_contract::types::Kind;
 use serde::Serialize;
 use tokio_postgres::{
@@ -11,62 +12,52 @@ use tokio_postgres::{
 use uuid::Uuid;
 
 use super::StoreError;
-use crate::{member::Member, request::include::Include};
+use crate::{
+    member::Member,
+    selection::{Output, Selection},
+};
+
+const MICROSECONDS: DateTimePrinter = DateTimePrinter::new().precision(Some(6));
 
 /// Writes an array of the rows of [`crate::sql::select::list`].
-pub(super) fn array(
-    rows: &[Row],
-    members: &[Member],
-    include: &Include,
-) -> Result<Vec<u8>, StoreError> {
-    let mut json = vec![b'['];
+pub(super) fn array(rows: &[Row], selection: &Selection) -> Result<Vec<u8>, StoreError> {
+    // Most objects fit, which saves copies while the text grows.
+    let mut json = Vec::with_capacity(rows.len() * selection.outputs.len() * 48);
+    json.push(b'[');
     for (at, row) in rows.iter().enumerate() {
         if at > 0 {
             json.push(b',');
         }
-        push_object(&mut json, row, members, include)?;
+        push_object(&mut json, row, selection)?;
     }
     json.push(b']');
     Ok(json)
 }
 
-/// Value of a member as text, as in a cursor.
-pub(super) fn text(row: &Row, at: usize, member: &Member) -> Result<Option<String>, StoreError> {
+/// Value of the member in a column.
+pub(super) fn value(
+    row: &Row,
+    at: usize,
+    member: &Member,
+) -> Result<serde_json::Value, StoreError> {
     let mut json = Vec::new();
     push_value(&mut json, row, at, member)?;
-    let value: serde_json::Value =
-        serde_json::from_slice(&json).map_err(|error| StoreError::Internal(error.into()))?;
-    Ok(match value {
-        serde_json::Value::Null => None,
-        serde_json::Value::String(text) => Some(text),
-        other => Some(other.to_string()),
-    })
+    serde_json::from_slice(&json).map_err(|error| StoreError::Internal(error.into()))
 }
 
-fn push_object(
-    json: &mut Vec<u8>,
-    row: &Row,
-    members: &[Member],
-    include: &Include,
-) -> Result<(), StoreError> {
-    // The first member is the id, which no included object replaces.
-    let mut separator = b'{';
-    for (at, member) in members.iter().enumerate() {
-        if include.replaces(&member.name) {
-            continue;
+fn push_object(json: &mut Vec<u8>, row: &Row, selection: &Selection) -> Result<(), StoreError> {
+    // There is at least one output: the id.
+    for (at, output) in selection.outputs.iter().enumerate() {
+        json.push(if at == 0 { b'{' } else { b',' });
+        push_plain(json, output.name());
+        json.push(b':');
+        match output {
+            Output::Member(member) => push_value(json, row, at, member)?,
+            Output::Related(_) => {
+                let included: Option<&str> = row.try_get(at)?;
+                json.extend_from_slice(included.unwrap_or("null").as_bytes());
+            }
         }
-        json.push(separator);
-        separator = b',';
-        push(json, &member.name)?;
-        json.push(b':');
-        push_value(json, row, at, member)?;
-    }
-    for (at, edge) in include.edges.iter().enumerate() {
-        json.push(separator);
-        push(json, &edge.name)?;
-        json.push(b':');
-        let included: Option<&str> = row.try_get(members.len() + at)?;
-        json.extend_from_slice(included.unwrap_or("null").as_bytes());
     }
     json.push(b'}');
     Ok(())
@@ -79,15 +70,36 @@ fn push_value(json: &mut Vec<u8>, row: &Row, at: usize, member: &Member) -> Resu
         }
         Kind::Int { .. } => push(json, &row.try_get::<_, Option<i64>>(at)?),
         Kind::Bool => push(json, &row.try_get::<_, Option<bool>>(at)?),
-        Kind::Timestamp => {
-            let timestamp: Option<Timestamp> = row.try_get(at)?;
-            push(json, &timestamp.and_then(Timestamp::into_text))
-        }
-        Kind::Uuid | Kind::Reference { .. } => {
-            let id: Option<Uuid> = row.try_get(at)?;
-            push(json, &id.map(|id| id.to_string()))
-        }
+        Kind::Timestamp => match row
+            .try_get::<_, Option<Timestamp>>(at)?
+            .and_then(Timestamp::finite)
+        {
+            Some(timestamp) => {
+                json.push(b'"');
+                let printed = MICROSECONDS.print_timestamp(&timestamp, &mut *json);
+                json.push(b'"');
+                printed.map_err(|error| StoreError::Internal(error.into()))
+            }
+            None => push(json, &()),
+        },
+        Kind::Uuid | Kind::Reference { .. } => match row.try_get::<_, Option<Uuid>>(at)? {
+            Some(id) => {
+                push_plain(
+                    json,
+                    id.hyphenated().encode_lower(&mut Uuid::encode_buffer()),
+                );
+                Ok(())
+            }
+            None => push(json, &()),
+        },
     }
+}
+
+/// Writes a text that needs no escaping.
+fn push_plain(json: &mut Vec<u8>, text: &str) {
+    json.push(b'"');
+    json.extend_from_slice(text.as_bytes());
+    json.push(b'"');
 }
 
 fn push(json: &mut Vec<u8>, value: &impl Serialize) -> Result<(), StoreError> {
@@ -99,11 +111,9 @@ struct Timestamp(i64);
 
 impl Timestamp {
     /// `None` for an infinite timestamp, for which `to_char` returns null too.
-    fn into_text(self) -> Option<String> {
+    fn finite(self) -> Option<jiff::Timestamp> {
         const YEAR_2000: i64 = 946_684_800_000_000;
-        let microseconds = self.0.checked_add(YEAR_2000)?;
-        let timestamp = jiff::Timestamp::from_microsecond(microseconds).ok()?;
-        Some(format!("{timestamp:.6}"))
+        jiff::Timestamp::from_microsecond(self.0.checked_add(YEAR_2000)?).ok()
     }
 }
 
@@ -129,7 +139,13 @@ mod tests {
             (i64::MAX, None),
             (i64::MIN, None),
         ] {
-            assert_eq!(Timestamp(microseconds).into_text().as_deref(), text);
+            let finite = Timestamp(microseconds).finite();
+            assert_eq!(
+                finite
+                    .map(|it| MICROSECONDS.timestamp_to_string(&it))
+                    .as_deref(),
+                text
+            );
         }
     }
 }

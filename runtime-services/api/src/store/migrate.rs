@@ -12,7 +12,7 @@ use orlop_contract::{api::ApiConfig, types::Model};
 use thiserror::Error;
 use tokio_postgres::{error::SqlState, types::Type};
 
-use super::{StoreError, idempotency, pool::set_if_supported, standbys};
+use super::{StoreError, accounts, idempotency, pool::set_if_supported, standbys};
 use crate::sql::{
     migration::{self, Existing, Step, Unsupported},
     schema::Schema,
@@ -129,6 +129,9 @@ async fn try_migrate(
     session.batch_execute(standbys::SCHEMA).await?;
     if settings.cdn.as_ref().is_some_and(|cdn| cdn.purge.is_some()) {
         session.batch_execute(crate::cdn::SCHEMA).await?;
+    }
+    if settings.auth.as_ref().is_some_and(|it| it.users.is_some()) {
+        accounts::create_tables(&session).await?;
     }
     let recorded = recorded(&session).await?;
     let existing = existing(&session, schema).await?;

@@ -1,5 +1,7 @@
 //! Objects in PostgreSQL.
 
+pub(crate) mod accounts;
+mod checks;
 mod commit;
 mod constraint;
 mod error;
@@ -28,11 +30,15 @@ use tokio_postgres::types::Type;
 use uuid::Uuid;
 
 use crate::{
+    access::Rows,
     cache::{Cache, Key, RowFormat},
     cdn::Queue,
     config::Config,
     events::Waker,
-    request::{etag, include::Include},
+    member,
+    predicate::Predicate,
+    request::etag,
+    selection::Selection,
     sql::select,
 };
 use commit::Commits;
@@ -40,6 +46,7 @@ use constraint::Constraints;
 pub(crate) use error::StoreError;
 pub(crate) use read::Page;
 pub(crate) use servers::Servers;
+pub(crate) use write::Creation;
 
 /// Maximum number of attempts at a write that outdated indexes reject. Each attempt drops one.
 const ATTEMPTS_MAX: usize = 3;
@@ -67,9 +74,10 @@ pub(crate) struct Store {
     representations: Vec<Representation>,
 }
 
-/// Representation of one entity in responses and in the cache.
+/// Representation of one entity in responses and in the cache. It has no fields with `readRoles`.
 #[derive(Debug)]
 struct Representation {
+    members: usize,
     /// Changes when the same row is returned with other members.
     fingerprint: String,
     format: RowFormat,
@@ -101,9 +109,18 @@ impl Store {
         }
     }
 
-    /// Entity tag of an object without included objects.
-    pub(crate) fn tag(&self, entity: EntityId, version: i64) -> String {
-        etag::of_object(version, &self.representation(entity).fingerprint)
+    /// Entity tag of an object.
+    pub(crate) fn tag(&self, entity: EntityId, selection: &Selection, row: &Row) -> String {
+        if self.is_plain(entity, selection) {
+            return etag::of_object(row.version, &self.representation(entity).fingerprint);
+        }
+        // Included objects change without a new version, and other callers get other fields.
+        etag::of_object(row.version, &etag::fingerprint(&row.json))
+    }
+
+    /// Whether a selection of REST has just the members that all readers get.
+    fn is_plain(&self, entity: EntityId, selection: &Selection) -> bool {
+        selection.is_flat() && selection.outputs.len() == self.representation(entity).members
     }
 
     fn representation(&self, entity: EntityId) -> &Representation {
@@ -173,9 +190,13 @@ fn representation(config: &Config, model: &Model, id: EntityId) -> Representatio
         let mut classes = config.settings.cache_classes.iter();
         classes.find(|class| class.name == *name).cloned()
     });
-    // The text contains all members in order, with their formats.
-    let text = select::one(model, id, Uuid::nil(), &Include::default()).text;
+    let members = member::those(model.entity(id), |column| column.read_roles.is_empty());
+    let selection = Selection::named(members);
+    // The text contains the members in order, with their formats.
+    let rows = Rows::unchecked(id, Predicate::id(Uuid::nil()));
+    let text = select::one(model, &rows, &selection).text;
     Representation {
+        members: selection.outputs.len(),
         fingerprint: etag::fingerprint(text.as_bytes()),
         format: RowFormat(etag::hash(text.as_bytes())),
         class,

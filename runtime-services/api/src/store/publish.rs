@@ -31,8 +31,8 @@ pub(super) async fn publish(
 
 /// `{"event": "receipt", "type": "Order", "on": "Created", "data": {"id": ...}}`
 fn body(entity: &Entity, event: &ModelEvent, row: &Written) -> Result<Value, StoreError> {
-    let mut members: Map<String, Value> = serde_json::from_slice(&row.row.json)
-        .map_err(|error| StoreError::Internal(Box::new(error)))?;
+    let mut members: Map<String, Value> =
+        serde_json::from_str(&row.whole).map_err(|error| StoreError::Internal(Box::new(error)))?;
     let data: Map<String, Value> = event
         .payload
         .iter()

@@ -84,6 +84,10 @@ impl Servers {
 
     /// Runs a statement in a snapshot that contains all commits from before this call.
     pub(super) async fn read(&self, sql: &Sql, deadline: Instant) -> Result<Vec<Row>, StoreError> {
+        // The protocol counts the parameters in 16 bits.
+        if i16::try_from(sql.parameters.len()).is_err() {
+            return Err(StoreError::TooManyValues);
+        }
         let answered = match &self.standbys {
             Some(standbys) => standbys.read(sql).await,
             None => None,

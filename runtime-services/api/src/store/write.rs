@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{
-    Row, Store, StoreError,
+    Row, Store, StoreError, accounts,
     commit::Commit,
     executor::Executor,
     idempotency::{Created, IdempotentRequest},
@@ -21,56 +21,95 @@ use super::{
     read::versioned,
 };
 use crate::{
-    cache::{Invalidation, Key},
-    request::{
-        body::{Change, NewObject},
-        etag::Precondition,
-        include::{self, Include},
+    access::{
+        Rows,
+        write::{Check, Target},
     },
+    cache::{Invalidation, Key},
+    predicate::Predicate,
+    request::body::{Change, NewObject},
+    selection::Selection,
     sql::{Sql, select, write},
 };
+
+/// New object with its parts.
+#[derive(Debug)]
+pub(crate) struct Creation {
+    pub(crate) object: NewObject,
+    pub(crate) checks: Vec<Check>,
+    /// What the response contains.
+    pub(crate) answer: Selection,
+    /// Path of the object.
+    pub(crate) location: String,
+    /// A request with a key takes effect once, however often it is sent.
+    pub(crate) request: Option<IdempotentRequest>,
+    /// Set if the object is a user who signs up.
+    pub(crate) password_hash: Option<String>,
+}
+
+impl Creation {
+    pub(crate) fn new(object: NewObject, checks: Vec<Check>, answer: Selection) -> Self {
+        Self {
+            object,
+            checks,
+            answer,
+            location: String::new(),
+            request: None,
+            password_hash: None,
+        }
+    }
+}
 
 /// Row that a statement has changed.
 #[derive(Debug)]
 pub(super) struct Written {
     pub(super) id: Uuid,
-    pub(super) row: Row,
+    /// JSON of all members. Empty if the type has no events.
+    pub(super) whole: String,
+    /// Set if the statement has selected the answer.
+    answer: Option<Row>,
 }
 
 impl Store {
-    /// Creates an object with its parts. `collection` is the path of the collection.
-    ///
-    /// A request with an idempotency key takes effect once, however often it is sent.
-    pub(crate) async fn create(
-        &self,
-        object: &NewObject,
-        collection: &str,
-        request: Option<&IdempotentRequest>,
-    ) -> Result<Created, StoreError> {
-        self.repeat(|client, deadline| {
-            self.try_create(client, deadline, object, collection, request)
-        })
-        .await
+    pub(crate) async fn create(&self, creation: &Creation) -> Result<Created, StoreError> {
+        self.repeat(|client, deadline| self.try_create(client, deadline, creation))
+            .await
     }
 
     async fn try_create(
         &self,
         mut client: Client,
         deadline: Instant,
-        object: &NewObject,
-        collection: &str,
-        request: Option<&IdempotentRequest>,
+        creation: &Creation,
     ) -> Result<Created, StoreError> {
+        let Creation {
+            object,
+            checks,
+            answer,
+            location,
+            request,
+            password_hash,
+        } = creation;
         let transaction = client.transaction().await?;
         if let Some(request) = request
             && let Some(response) = request.begin(&transaction).await?
         {
             return Ok(response);
         }
-        let row = self.insert(&transaction, object).await?;
+        self.check(&transaction, checks).await?;
+        let row = self.insert(&transaction, object, answer).await?;
+        if let Some(hash) = password_hash {
+            accounts::add_password(
+                &transaction,
+                self.model.entity(object.entity),
+                object.id,
+                hash,
+            )
+            .await?;
+        }
         let response = Created {
-            location: format!("{collection}/{}", object.id),
-            tag: self.tag(object.entity, row.version),
+            location: location.clone(),
+            tag: self.tag(object.entity, &answer.without_related(), &row),
             json: row.json,
         };
         if let Some(request) = request {
@@ -82,42 +121,43 @@ impl Store {
         Ok(response)
     }
 
-    /// Updates an object if the precondition is met.
+    /// Updates an object if the access rules and the precondition allow it.
     pub(crate) async fn update(
         &self,
-        entity: EntityId,
-        id: Uuid,
+        target: &Target,
         changes: &[Change],
-        precondition: &Precondition,
+        answer: &Selection,
     ) -> Result<Row, StoreError> {
-        self.repeat(|client, deadline| {
-            self.try_update(client, deadline, entity, id, changes, precondition)
-        })
-        .await
+        self.repeat(|client, deadline| self.try_update(client, deadline, target, changes, answer))
+            .await
     }
 
     async fn try_update(
         &self,
         mut client: Client,
         deadline: Instant,
-        entity: EntityId,
-        id: Uuid,
+        target: &Target,
         changes: &[Change],
-        precondition: &Precondition,
+        answer: &Selection,
     ) -> Result<Row, StoreError> {
+        let (entity, id) = (target.rows.entity(), target.id);
         let transaction = client.transaction().await?;
+        if !target.checks.is_empty() || !target.rows.predicate().is_true() {
+            self.lock(&transaction, target).await?;
+        }
         let keys = self.key(entity, id).map(|(key, _)| key).into_iter();
         let invalidation = self.cache.invalidate(&transaction, keys.collect()).await?;
         let outcome = async {
-            let sql = write::update(&self.model, entity, id, changes, precondition);
+            let sql = write::update(&self.model, target, changes, flat(answer));
             let written = self.write(&transaction, &sql).await?;
-            let Some(Written { row, .. }) = written.first() else {
-                return Err(self.reason_for_no_update(&transaction, entity, id).await?);
+            let Some(first) = written.first() else {
+                self.lock(&transaction, target).await?;
+                return Err(StoreError::VersionChanged);
             };
             let declared = self.model.entity(entity);
             publish(&transaction, declared, EventOn::Updated, &written).await?;
             self.purge(&transaction, entity, &[id]).await?;
-            Ok(row.clone())
+            self.answer(&transaction, entity, first, answer).await
         }
         .await;
         let row = match outcome {
@@ -130,14 +170,9 @@ impl Store {
         Ok(row)
     }
 
-    /// Deletes an object with its parts if the precondition is met.
-    pub(crate) async fn delete(
-        &self,
-        entity: EntityId,
-        id: Uuid,
-        precondition: &Precondition,
-    ) -> Result<(), StoreError> {
-        self.repeat(|client, deadline| self.try_delete(client, deadline, entity, id, precondition))
+    /// Deletes an object with its parts if the access rules and the precondition allow it.
+    pub(crate) async fn delete(&self, target: &Target) -> Result<(), StoreError> {
+        self.repeat(|client, deadline| self.try_delete(client, deadline, target))
             .await
     }
 
@@ -145,18 +180,14 @@ impl Store {
         &self,
         mut client: Client,
         deadline: Instant,
-        entity: EntityId,
-        id: Uuid,
-        precondition: &Precondition,
+        target: &Target,
     ) -> Result<(), StoreError> {
         let transaction = client.transaction().await?;
-        let version = self.lock(&transaction, entity, id).await?;
-        let version = version.ok_or(StoreError::NotFound)?;
-        if !precondition.is_met(version) {
-            return Err(StoreError::VersionChanged);
-        }
+        self.lock(&transaction, target).await?;
         // The locked parent gets no new parts, so these are all.
-        let rows = self.lock_parts(&transaction, entity, id).await?;
+        let rows = self
+            .lock_parts(&transaction, target.rows.entity(), target.id)
+            .await?;
         let keys = self.keys(&rows);
         let invalidation = self.cache.invalidate(&transaction, keys).await?;
         if let Err(error) = self.delete_rows(&transaction, &rows).await {
@@ -218,6 +249,7 @@ impl Store {
         &self,
         transaction: &Transaction<'_>,
         object: &NewObject,
+        answer: &Selection,
     ) -> Result<Row, StoreError> {
         let mut created = None;
         // Parents before their parts, and all rows of one type in one statement.
@@ -228,7 +260,8 @@ impl Store {
                 by_entity.entry(object.entity).or_default().push(object);
             }
             for (entity, objects) in by_entity {
-                let sql = write::insert(&self.model, entity, &objects);
+                let answer = flat(answer).filter(|_| created.is_none());
+                let sql = write::insert(&self.model, entity, &objects, answer);
                 let written = self.write(transaction, &sql).await?;
                 let declared = self.model.entity(entity);
                 publish(transaction, declared, EventOn::Created, &written).await?;
@@ -241,20 +274,24 @@ impl Store {
                 .flat_map(|object| object.parts.iter().flatten())
                 .collect();
         }
-        if object.parts.is_empty() {
-            return Ok(created.ok_or(StoreError::NotFound)?.row);
-        }
-        let parts = include::parts(&self.model, object.entity);
-        self.read_created(transaction, object, &parts).await
+        let created = created.ok_or(StoreError::NotFound)?;
+        self.answer(transaction, object.entity, &created, answer)
+            .await
     }
 
-    async fn read_created(
+    /// Related rows need a statement after the write, because the write does not see its changes.
+    async fn answer(
         &self,
         transaction: &Transaction<'_>,
-        object: &NewObject,
-        include: &Include,
+        entity: EntityId,
+        written: &Written,
+        answer: &Selection,
     ) -> Result<Row, StoreError> {
-        let sql = select::one(&self.model, object.entity, object.id, include);
+        if let Some(row) = &written.answer {
+            return Ok(row.clone());
+        }
+        let rows = Rows::unchecked(entity, Predicate::id(written.id));
+        let sql = select::one(&self.model, &rows, answer);
         let rows = Executor::Transaction(transaction).rows(&sql).await?;
         versioned(rows.first().ok_or(StoreError::NotFound)?)
     }
@@ -267,30 +304,6 @@ impl Store {
         let result = Executor::Transaction(transaction).rows(sql).await;
         let rows = result.map_err(|error| StoreError::of_write(error, &self.constraints))?;
         rows.iter().map(written).collect()
-    }
-
-    async fn reason_for_no_update(
-        &self,
-        transaction: &Transaction<'_>,
-        entity: EntityId,
-        id: Uuid,
-    ) -> Result<StoreError, StoreError> {
-        Ok(match self.lock(transaction, entity, id).await? {
-            Some(_) => StoreError::VersionChanged,
-            None => StoreError::NotFound,
-        })
-    }
-
-    /// Locks an object and returns its version.
-    async fn lock(
-        &self,
-        transaction: &Transaction<'_>,
-        entity: EntityId,
-        id: Uuid,
-    ) -> Result<Option<i64>, StoreError> {
-        let sql = write::lock(&self.model, entity, id);
-        let rows = Executor::Transaction(transaction).rows(&sql).await?;
-        Ok(rows.first().map(|row| row.try_get(0)).transpose()?)
     }
 
     /// Locks the parts of an object at all depths. Returns the ids of the object and its parts,
@@ -359,14 +372,20 @@ async fn roll_back(
     }
 }
 
-/// Converts a row with the columns id, version and JSON.
+fn flat(answer: &Selection) -> Option<&Selection> {
+    answer.is_flat().then_some(answer)
+}
+
+/// Converts a row that a statement of [`write`](mod@write) returns.
 fn written(row: &tokio_postgres::Row) -> Result<Written, StoreError> {
-    let json: String = row.try_get(2)?;
+    let version = row.try_get(1)?;
+    let (answer, whole): (Option<String>, Option<String>) = (row.try_get(2)?, row.try_get(3)?);
     Ok(Written {
         id: row.try_get(0)?,
-        row: Row {
-            version: row.try_get(1)?,
+        whole: whole.unwrap_or_default(),
+        answer: answer.map(|json| Row {
+            version,
             json: Bytes::from(json),
-        },
+        }),
     })
 }

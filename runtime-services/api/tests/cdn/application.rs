@@ -180,6 +180,7 @@ impl Api {
             redis_nodes: None,
             amqp_url: None,
             purge_url: cdn.map(|cdn| format!("http://{cdn}/purge")),
+            administrator: None,
             purge_token: cdn.map(|_| "token\n".to_owned()),
         };
         let service = Service::bind(config(spec), &addresses).await.unwrap();

@@ -15,8 +15,12 @@ use tokio::{
 use crate::{
     application::{Api, Edge, with_api},
     client::{Answer, Client},
-    mock::{Mock, Received},
-    support::{free_addresses, postgres::Postgres, until},
+    support::{
+        free_addresses,
+        mock::{Mock, Received},
+        postgres::Postgres,
+        until,
+    },
 };
 
 const NOT_SHARED: &str = "no-store, max-age=0";

@@ -1,4 +1,4 @@
-//! `routes[].cdn` with the configurations that the operator writes, the nginx of the edge's image,
+//! `routes[].cdn` and `routes[].rateLimit` with the configurations that the operator writes, the nginx of the edge's image,
 //! and a real PostgreSQL. `cargo xtask test` unpacks the image to `ORLOP_TEST_EDGE`.
 
 #![allow(clippy::unwrap_used, clippy::panic)]
@@ -8,7 +8,7 @@ mod application;
 #[path = "../rest/client.rs"]
 mod client;
 mod edge;
-mod mock;
 mod purges;
+mod rates;
 #[path = "../support/mod.rs"]
 mod support;

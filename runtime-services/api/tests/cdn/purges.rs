@@ -16,8 +16,11 @@ use tokio_postgres::NoTls;
 use crate::{
     application::{Api, with_api},
     client::Answer,
-    mock::{Mock, Received},
-    support::{postgres::Postgres, until},
+    support::{
+        mock::{Mock, Received},
+        postgres::Postgres,
+        until,
+    },
 };
 
 struct Setup {

@@ -1,4 +1,4 @@
-//! REST API with a real PostgreSQL.
+//! The API with a real PostgreSQL.
 //!
 //! ```text
 //! cargo test -p orlop-api --test rest -- --ignored
@@ -9,19 +9,27 @@
 
 #![allow(clippy::unwrap_used, clippy::panic)]
 
+mod access;
 mod cached;
 mod client;
 mod connections;
 mod crud;
 mod faults;
+mod gateway;
+mod graphql;
+mod issuer;
 mod lists;
 mod migrations;
 mod processes;
 mod races;
 mod random_requests;
+mod rates;
+mod sign_in;
 mod standbys;
 #[path = "../support/mod.rs"]
 mod support;
 mod switchovers;
 mod test_server;
+mod tokens;
 mod upgrade;
+mod user;

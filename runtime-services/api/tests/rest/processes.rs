@@ -7,12 +7,14 @@ use std::{
     time::Duration,
 };
 
+use futures::{StreamExt as _, stream};
+use orlop_contract::api::ApiConfig;
 use serde_json::{Value, json};
 
 use crate::{
     client::Client,
     migrations::revisions,
-    support::{free_addresses, postgres::Postgres, until},
+    support::{free_addresses, postgres::Postgres, redis::Redis, until},
     test_server::{TestServer, config, count, database, types},
 };
 
@@ -32,16 +34,20 @@ impl Program {
     }
 
     fn start_with(database: &str, types: Value) -> Self {
+        Self::start_as(&config(types), &[("DATABASE_URL", database)])
+    }
+
+    fn start_as(settings: &ApiConfig, variables: &[(&str, &str)]) -> Self {
         let [api, health] = free_addresses();
         let name = format!("orlop-api-{}-{}.json", std::process::id(), api.port());
         let file = std::env::temp_dir().join(name);
-        fs::write(&file, serde_json::to_vec(&config(types)).unwrap()).unwrap();
+        fs::write(&file, serde_json::to_vec(settings).unwrap()).unwrap();
         let child = Command::new(env!("CARGO_BIN_EXE_orlop-api"))
             .arg("--config")
             .arg(&file)
             .args(["--listen", &api.to_string()])
             .args(["--listen-health", &health.to_string()])
-            .env("DATABASE_URL", database)
+            .envs(variables.iter().copied())
             .env("AMQP_URL", "amqp://127.0.0.1:1")
             .spawn()
             .unwrap();
@@ -246,4 +252,40 @@ async fn a_migration_that_was_killed_at_any_step_is_completed() {
     assert_eq!(count(&watcher, indexes).await, 3);
     let products = program.api.get("/api/products").await.expect(200);
     assert_eq!(products.json()["items"][1]["stock"], 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs postgresql and redis-server"]
+async fn a_rate_holds_over_three_replicas_of_which_one_is_killed() {
+    let (postgres, redis) = (Postgres::start().await, Redis::start().await);
+    let mut settings = config(types());
+    let rates = json!([{"name": "client", "requests": 1000, "window": "1h"}]);
+    settings.limits.rates = serde_json::from_value(rates).unwrap();
+    let (database, cache) = (postgres.url(), redis.url());
+    let variables = [("DATABASE_URL", &*database), ("REDIS_URL", &*cache)];
+    let mut programs = [(); 3].map(|()| Program::start_as(&settings, &variables));
+    for program in &mut programs {
+        program.until_ready().await;
+    }
+    let apis = programs.each_ref().map(|program| program.api);
+    let requests = stream::iter(0..3000).map(|at| async move {
+        let answer = apis[at % 3]
+            .try_send("GET", "/api/warehouses", &[], "")
+            .await;
+        answer.map(|answer| answer.status.as_u16()).ok()
+    });
+    let mut statuses = requests.buffer_unordered(9);
+    let (mut served, mut refused) = (0, 0);
+    while let Some(status) = statuses.next().await {
+        served += u32::from(status == Some(200));
+        refused += u32::from(status == Some(429));
+        if served == 500 {
+            programs[0].child.kill().unwrap();
+        }
+    }
+    // The requests that end with the replica were counted, but not answered.
+    assert!(
+        (990..=1010).contains(&served) && refused > 1000,
+        "{served} served, {refused} refused"
+    );
 }

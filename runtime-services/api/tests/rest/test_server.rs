@@ -4,9 +4,9 @@ use std::net::SocketAddr;
 
 use orlop_api::{
     Service,
-    config::{Addresses, Config},
+    config::{Addresses, Administrator, Config},
 };
-use orlop_contract::api::{ApiConfig, ApiLimits};
+use orlop_contract::api::ApiConfig;
 use serde_json::Value;
 use tokio::task::JoinHandle;
 use tokio_postgres::NoTls;
@@ -18,6 +18,8 @@ use crate::{
 };
 
 pub(crate) const SCHEMA: &str = "shop";
+/// Email address and password.
+pub(crate) const ADMINISTRATOR: (&str, &str) = ("admin@shop.example", "the first password");
 
 /// Server that stops when it is dropped.
 #[derive(Debug)]
@@ -38,18 +40,35 @@ pub(crate) fn config(types: Value) -> ApiConfig {
         base_path: "/api".into(),
         schema: SCHEMA.into(),
         types: serde_json::from_value(types).unwrap(),
-        cache_classes: Vec::new(),
-        cdn: None,
-        limits: ApiLimits::default(),
+        ..ApiConfig::default()
     }
 }
 
+/// An API with users, access rules and GraphQL. `changes` replace members of its configuration.
+pub(crate) fn protected(changes: &Value) -> ApiConfig {
+    let mut settings: Value =
+        serde_json::from_str(include_str!("../fixtures/protected.json")).unwrap();
+    for (name, value) in changes.as_object().unwrap() {
+        settings[name] = value.clone();
+    }
+    serde_json::from_value(settings).unwrap()
+}
+
 impl TestServer {
-    /// Starts a server with the types of the fixture and waits until it is ready.
-    pub(crate) async fn open(postgres: &Postgres) -> Self {
-        let server = Self::start(postgres, config(types())).await;
+    /// Starts a server and waits until it is ready.
+    pub(crate) async fn ready(
+        postgres: &Postgres,
+        redis: Option<&Redis>,
+        settings: ApiConfig,
+    ) -> Self {
+        let server = Self::start_with(&postgres.url(), redis, settings).await;
         server.until_ready().await;
         server
+    }
+
+    /// Starts a server with the types of the fixture and waits until it is ready.
+    pub(crate) async fn open(postgres: &Postgres) -> Self {
+        Self::ready(postgres, None, config(types())).await
     }
 
     pub(crate) async fn start(postgres: &Postgres, settings: ApiConfig) -> Self {
@@ -82,6 +101,10 @@ impl TestServer {
             amqp_url: Some("amqp://127.0.0.1:1".into()),
             purge_url: None,
             purge_token: None,
+            administrator: Some(Administrator {
+                email: ADMINISTRATOR.0.into(),
+                password: format!("{}\n", ADMINISTRATOR.1),
+            }),
         };
         let service = Service::bind(Config::new(settings).unwrap(), &addresses)
             .await
@@ -105,10 +128,19 @@ impl TestServer {
 
     /// Number of reads that a `Primary` or a `Standby` has answered.
     pub(crate) async fn reads(&self, server: &str) -> u64 {
+        self.counter(&format!(
+            "orlop_api_database_reads_total{{server=\"{server}\"}}"
+        ))
+        .await
+    }
+
+    /// Value of a metric, by its name with its labels.
+    pub(crate) async fn counter(&self, name: &str) -> u64 {
         let metrics = self.health.get("/metrics").await.expect(200);
-        let name = format!("orlop_api_database_reads_total{{server=\"{server}\"}} ");
         let text = String::from_utf8_lossy(&metrics.body);
-        let value = text.lines().find_map(|line| line.strip_prefix(&name));
+        let value = text
+            .lines()
+            .find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
         value.map_or(0, |value| value.parse().unwrap())
     }
 

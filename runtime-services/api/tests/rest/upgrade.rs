@@ -1,4 +1,4 @@
-//! Databases of the first release.
+//! Databases and clients of the released commits.
 
 use orlop_contract::api::{ApiConfig, CacheClass};
 use serde_json::json;
@@ -7,7 +7,7 @@ use crate::{
     cached::until_hit,
     migrations::long_text,
     support::{postgres::Postgres, redis::Redis},
-    test_server::{TestServer, config, count, database},
+    test_server::{TestServer, config, count, database, execute},
 };
 
 const PRODUCT: &str = "/api/products/01980000-0000-7000-8000-000000000001";
@@ -108,4 +108,33 @@ async fn the_cache_is_used_again_although_nothing_is_written() {
     let server = TestServer::start_with(&postgres.url(), Some(&redis), settings()).await;
     server.until_ready().await;
     until_hit(server.api, PRODUCT).await;
+}
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn an_api_without_auth_answers_as_the_released_ones_do() {
+    let postgres = Postgres::start().await;
+    let server = TestServer::open(&postgres).await;
+    let (api, product) = (server.api, json!({"sku": "a", "price": "1"}));
+    let created = api.post("/api/products", &product).await.expect(201);
+    // Its clients may send a token that is meant for a proxy.
+    let token = [("authorization", "Bearer of another system")];
+    let read = api
+        .send("GET", created.header("location"), &token, "")
+        .await
+        .expect(200);
+    let headers = ["etag", "cache-control", "vary"].map(|name| read.header(name));
+    // Both released commits return this tag.
+    assert_eq!(headers, ["\"1-a24175bbcc362900\"", "no-cache", ""]);
+    api.get("/api/secrets").await.expect(403);
+
+    // Nobody reads this type, but its objects can be referred to.
+    let secret = "01980000-0000-7000-8000-000000000002";
+    execute(
+        &postgres,
+        &format!("insert into secret (id, text) values ('{secret}', '')"),
+    )
+    .await;
+    let shipment = json!({"product": created.json()["id"], "secret": secret});
+    api.post("/api/shipments", &shipment).await.expect(201);
 }

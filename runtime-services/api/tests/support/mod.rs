@@ -6,6 +6,7 @@
 #![allow(dead_code)]
 
 pub(crate) mod cluster;
+pub(crate) mod mock;
 pub(crate) mod postgres;
 pub(crate) mod proxy;
 pub(crate) mod redis;

@@ -6,15 +6,24 @@
 //! Every type has four further fields: `id` (UUID version 7), `createdAt`, `updatedAt` and
 //! `version`, which starts at 1 and grows by 1 with every change.
 
+mod access;
 mod bound;
 mod decimal;
 mod model;
-mod name;
+pub(crate) mod name;
 mod validate;
 
+pub use access::{
+    ANONYMOUS, AUTHENTICATED, Access, Action, CLAIM, Condition, FIELD_PATH, FieldAccess, SIGNS,
+    SetFrom,
+};
 pub use decimal::Decimal;
-pub use model::{Column, Entity, EntityId, Kind, Literal, Model, ModelEvent, ModelIndex, System};
+pub use model::{
+    Column, Entity, EntityId, Kind, Literal, Model, ModelCondition, ModelEvent, ModelIndex,
+    Operand, Rule, System,
+};
 pub use validate::{Problem, TYPES_MAX, validate};
+pub(crate) use validate::{Problems, access::check_callers};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -26,7 +35,7 @@ pub const NAME: &str = "^[a-z][A-Za-z0-9]*$";
 /// Pattern for names of columns in the database.
 pub const COLUMN_NAME: &str = "^[a-z][a-z0-9_]*$";
 /// Pattern for names of components and queues.
-const LABEL: &str = "^[a-z]([-a-z0-9]*[a-z0-9])?$";
+pub(crate) const LABEL: &str = "^[a-z]([-a-z0-9]*[a-z0-9])?$";
 /// Pattern for the values of an `Enum`.
 pub const ENUM_VALUE: &str = "^[A-Za-z0-9][A-Za-z0-9._-]*$";
 
@@ -139,6 +148,8 @@ pub struct Field {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 60), regex(pattern = COLUMN_NAME))]
     pub column: Option<String>,
+    #[serde(flatten)]
+    pub access: FieldAccess,
 }
 
 /// Type of the value of a field.
@@ -183,6 +194,8 @@ pub struct Relation {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 60), regex(pattern = COLUMN_NAME))]
     pub column: Option<String>,
+    #[serde(flatten)]
+    pub access: FieldAccess,
 }
 
 /// Index over fields of a type.
@@ -234,47 +247,6 @@ pub struct TypeCache {
     /// Class of the cache, which defines the time to live.
     #[schemars(length(min = 1, max = 20), regex(pattern = LABEL))]
     pub class: String,
-}
-
-/// Access rule.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Access {
-    /// Name of the rule.
-    #[schemars(length(min = 1, max = 40), regex(pattern = NAME))]
-    pub name: String,
-    /// Callers that the rule allows. `anonymous` means everybody.
-    #[schemars(length(min = 1, max = 8), extend("x-kubernetes-list-type" = "set"))]
-    pub roles: Vec<Role>,
-    /// Allowed actions. `Read` gets and lists objects. `Write` includes `Create`, `Update` and
-    /// `Delete`.
-    #[schemars(length(min = 1, max = 5), extend("x-kubernetes-list-type" = "set"))]
-    pub allow: Vec<Action>,
-}
-
-/// Role of a caller.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-#[schemars(inline)]
-pub enum Role {
-    /// Everybody.
-    Anonymous,
-}
-
-/// Action of a caller.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(inline)]
-pub enum Action {
-    /// Get one object, or list objects.
-    Read,
-    /// Create an object.
-    Create,
-    /// Change an object.
-    Update,
-    /// Delete an object.
-    Delete,
-    /// Create, change and delete objects.
-    Write,
 }
 
 /// Job that a change publishes.

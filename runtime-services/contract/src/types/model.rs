@@ -45,6 +45,13 @@ impl Model {
             .map(EntityId)
     }
 
+    /// Entity with the declared name, such as `OrderItem`.
+    #[must_use]
+    pub fn by_name(&self, name: &str) -> Option<EntityId> {
+        let mut entities = self.entities.iter();
+        entities.position(|it| it.name == name).map(EntityId)
+    }
+
     /// Relations that refer to `id` and have an inverse name: the referring entity, its column, and
     /// the inverse name. Parts are included.
     pub fn inverses(&self, id: EntityId) -> impl Iterator<Item = (EntityId, &Column, &str)> {
@@ -69,10 +76,9 @@ impl Model {
         })
     }
 
-    /// Whether anonymous callers may perform `action` on `id`. A part has the access rules of its
-    /// parent.
+    /// Access rules that apply to `id`. A part has those of its outermost parent.
     #[must_use]
-    pub fn anonymous_may(&self, id: EntityId, action: Action) -> bool {
+    pub fn rules(&self, id: EntityId) -> &[Rule] {
         let mut entity = self.entity(id);
         // The loop ends because `validate` rejects a type that is a part of itself.
         while let Some(Kind::Reference { to, .. }) =
@@ -80,7 +86,14 @@ impl Model {
         {
             entity = self.entity(*to);
         }
-        entity.anonymous.contains(&action)
+        &entity.rules
+    }
+
+    /// Whether a rule allows `action` on `id` to any caller.
+    #[must_use]
+    pub fn allows(&self, id: EntityId, action: Action) -> bool {
+        let mut rules = self.rules(id).iter();
+        rules.any(|rule| rule.actions.contains(&action))
     }
 }
 
@@ -101,8 +114,8 @@ pub struct Entity {
     pub indexes: Vec<ModelIndex>,
     /// Class of the cache, if objects of this type are cached.
     pub cache_class: Option<String>,
-    /// Own access rules only. [`Model::anonymous_may`] also considers the parent.
-    pub(super) anonymous: Vec<Action>,
+    /// Own access rules only. [`Model::rules`] also considers the parent.
+    pub(super) rules: Vec<Rule>,
     pub events: Vec<ModelEvent>,
 }
 
@@ -131,6 +144,45 @@ pub struct Column {
     /// Whether it may be null.
     pub optional: bool,
     pub default: Option<Literal>,
+    /// Empty if everybody who can read the object can read the column.
+    pub read_roles: Vec<String>,
+    /// Empty if everybody who can write the object can set the column, or nobody with `set_from`.
+    pub write_roles: Vec<String>,
+    /// Claim with the value for a new object.
+    pub set_from: Option<String>,
+}
+
+impl Column {
+    /// Whether the column is read or written depending on the caller.
+    #[must_use]
+    pub fn is_restricted(&self) -> bool {
+        !self.read_roles.is_empty() || !self.write_roles.is_empty() || self.set_from.is_some()
+    }
+}
+
+/// Validated access rule.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Rule {
+    pub name: String,
+    pub roles: Vec<String>,
+    /// Never contains [`Action::Write`], but the actions that it stands for.
+    pub actions: Vec<Action>,
+    pub conditions: Vec<ModelCondition>,
+}
+
+/// Condition of a rule: a field equals one of some values.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ModelCondition {
+    /// Relations that lead from the object to the one with the field.
+    pub relations: Vec<String>,
+    pub field: String,
+    pub operand: Operand,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum Operand {
+    Claim(String),
+    Values(Vec<Literal>),
 }
 
 /// Type and limits of the values of a column.
@@ -163,7 +215,7 @@ pub enum Kind {
     },
 }
 
-/// Declared default value.
+/// Declared value of a default or a condition.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Literal {
     /// Value of a Text or an Enum.
@@ -227,6 +279,18 @@ impl System {
             Self::CreatedAt => "created_at",
             Self::UpdatedAt => "updated_at",
             Self::Version => "version",
+        }
+    }
+
+    #[must_use]
+    pub const fn kind(self) -> Kind {
+        match self {
+            Self::Id => Kind::Uuid,
+            Self::CreatedAt | Self::UpdatedAt => Kind::Timestamp,
+            Self::Version => Kind::Int {
+                min: 1,
+                max: i64::MAX,
+            },
         }
     }
 

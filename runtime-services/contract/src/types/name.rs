@@ -11,7 +11,7 @@ pub(super) fn collection(name: &str) -> String {
 }
 
 /// `OrderItem` becomes `orderItem`.
-pub(super) fn lower_first(name: &str) -> String {
+pub(crate) fn lower_first(name: &str) -> String {
     let mut letters = name.chars();
     letters
         .next()
@@ -19,6 +19,12 @@ pub(super) fn lower_first(name: &str) -> String {
         .into_iter()
         .chain(letters)
         .collect()
+}
+
+/// `orderItem` becomes `OrderItem`.
+pub(crate) fn upper_first(name: &str) -> String {
+    let (first, rest) = name.split_at_checked(1).unwrap_or(("", name));
+    first.to_ascii_uppercase() + rest
 }
 
 fn join_words(name: &str, separator: char) -> String {
@@ -33,7 +39,7 @@ fn join_words(name: &str, separator: char) -> String {
 }
 
 /// The regular English plural.
-fn plural(word: &str) -> String {
+pub(crate) fn plural(word: &str) -> String {
     if let Some(stem) = word.strip_suffix('y')
         && !stem.ends_with(['a', 'e', 'i', 'o', 'u'])
     {

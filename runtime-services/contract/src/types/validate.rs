@@ -1,5 +1,6 @@
 //! Validation of declared types. The result is a [`Model`] or the list of all problems.
 
+pub(super) mod access;
 mod attributes;
 mod column;
 mod relations;
@@ -44,8 +45,11 @@ pub fn validate(types: &[Type]) -> Result<Model, Vec<Problem>> {
         .iter()
         .map(|declared| entity(declared, &ids, &mut problems))
         .collect();
-    let model = Model { entities };
+    let mut model = Model { entities };
     if problems.found.is_empty() {
+        for (at, declared) in types.iter().enumerate() {
+            model.entities[at].rules = access::rules(declared, EntityId(at), &model, &mut problems);
+        }
         relations::check(types, &model, &mut problems);
     }
     if problems.found.is_empty() {
@@ -59,12 +63,12 @@ pub fn validate(types: &[Type]) -> Result<Model, Vec<Problem>> {
 type Ids<'a> = BTreeMap<&'a str, EntityId>;
 
 #[derive(Debug, Default)]
-struct Problems {
-    found: Vec<Problem>,
+pub(crate) struct Problems {
+    pub(crate) found: Vec<Problem>,
 }
 
 impl Problems {
-    fn add(&mut self, path: impl Into<String>, message: impl Into<String>) {
+    pub(crate) fn add(&mut self, path: impl Into<String>, message: impl Into<String>) {
         self.found.push(Problem {
             path: path.into(),
             message: message.into(),
@@ -134,7 +138,6 @@ fn entity(declared: &Type, ids: &Ids<'_>, problems: &mut Problems) -> Entity {
     columns.extend(parent);
     column::check_unique(&at, &columns, problems);
 
-    let anonymous = attributes::access(&at, access, part_of.is_some(), problems);
     let indexes = indexes
         .iter()
         .filter_map(|index| attributes::index(&at, &table, index, &columns, problems))
@@ -153,7 +156,7 @@ fn entity(declared: &Type, ids: &Ids<'_>, problems: &mut Problems) -> Entity {
         columns,
         parent: parent_name,
         indexes,
-        anonymous,
+        rules: Vec::new(),
         events,
     }
 }

@@ -75,7 +75,28 @@ fn with_object_names(platform: &ValidatedPlatform, api: &Api) -> Api {
         cache,
         base_path,
         types,
+        auth,
+        limits,
+        graphql,
     } = api;
+    let mut limits = limits.clone();
+    let proxies = platform
+        .spec
+        .edge
+        .iter()
+        .flat_map(|edge| edge.trusted_proxies.clone());
+    let proxies: Vec<_> = proxies.collect();
+    // Other APIs do not get the proxies, so that a change of them releases no revision.
+    if api.counts_clients() && !proxies.is_empty() {
+        let own = &mut limits.get_or_insert_default().trusted_proxies;
+        if own.is_empty() {
+            *own = proxies;
+        }
+    }
+    let mut graphql = graphql.clone();
+    for field in graphql.iter_mut().flat_map(|graphql| &mut graphql.fields) {
+        field.remote.service = platform.object_name(&field.remote.service);
+    }
     let mut types = types.clone();
     for event in types.iter_mut().flat_map(|declared| &mut declared.events) {
         let broker = platform.broker_of(&event.publish);
@@ -86,6 +107,9 @@ fn with_object_names(platform: &ValidatedPlatform, api: &Api) -> Api {
         cache: cache.as_deref().map(|cache| platform.object_name(cache)),
         base_path: base_path.clone(),
         types,
+        auth: auth.clone(),
+        limits,
+        graphql,
     }
 }
 

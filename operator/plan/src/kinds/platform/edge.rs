@@ -20,7 +20,7 @@ use k8s_openapi::{
     },
 };
 use orlop_crds::{
-    edge::{AnnotationValue, Edge, EdgeTls},
+    edge::{AnnotationValue, Edge, EdgeServiceType, EdgeTls},
     pod::{Amounts, Resources},
 };
 use serde_json::json;
@@ -344,6 +344,10 @@ fn service(platform: &ValidatedPlatform, edge: &Edge) -> Service {
         ports.push(port("https", 443));
     }
     let annotations = annotations(&edge.annotations);
+    // Otherwise a node replaces the client's address with its own private one. The edge would take
+    // the client for a proxy, and believe its headers.
+    let keeps_addresses =
+        edge.service_type() != EdgeServiceType::ClusterIP && platform.spec.counts_clients();
     Service {
         metadata: ObjectMeta {
             labels: Some(labels_of(platform, edge)),
@@ -354,6 +358,7 @@ fn service(platform: &ValidatedPlatform, edge: &Edge) -> Service {
             type_: Some(edge.service_type().as_str().to_owned()),
             selector: Some(selector(platform)),
             ports: Some(ports),
+            external_traffic_policy: keeps_addresses.then(|| "Local".to_owned()),
             ..ServiceSpec::default()
         }),
         ..Service::default()

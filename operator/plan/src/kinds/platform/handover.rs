@@ -239,6 +239,7 @@ fn uses(component: &Object) -> BTreeSet<ObjectName> {
                 targets.push(UseTarget::Database(&api.database));
                 targets.extend(api.cache.as_deref().map(UseTarget::Cache));
                 targets.extend(api.brokers().into_iter().map(UseTarget::Broker));
+                targets.extend(api.services().map(UseTarget::Service));
             }
             targets
         }

@@ -255,6 +255,10 @@ fn references(spec: &AppPlatformSpec, components: &[(&str, Kind)]) -> Result<(),
         if let Some(cache) = &api.api.cache {
             exists(field("cache"), cache, &[Kind::CacheTier])?;
         }
+        for service in api.api.services() {
+            let field = field("graphql.fields[].remote.service");
+            exists(field, service, &[Kind::AppService])?;
+        }
     }
     for worker in &spec.workers {
         let field = |name: &str| format!("workers[{}].{name}", worker.name);

@@ -5,9 +5,13 @@
 //! would have to be kept and deleted together with the revision.
 
 use k8s_openapi::api::core::v1::{Container, ContainerPort, Volume, VolumeMount};
-use orlop_contract::{HEALTH_PORT, api as contract};
+use orlop_contract::{
+    HEALTH_PORT,
+    api::{self as contract, WithoutCache},
+};
 use orlop_crds::{
     Api, AppServiceSpec,
+    api::RequestLimits,
     cache_tier::CacheClass,
     pod::{Amounts, EnvVar, KeyReference, Resources},
 };
@@ -39,6 +43,7 @@ impl ShippedApi {
         api: &Api,
         spec: &AppServiceSpec,
         name: &str,
+        namespace: &str,
         component: &str,
         settings: &Settings,
     ) -> Result<Self, Invalid> {
@@ -58,17 +63,19 @@ impl ShippedApi {
                 format!("must name one broker, but names {names}"),
             ));
         }
+        check_rates(api)?;
+        let url = |service: &str| {
+            let host = build::host(service, namespace, &settings.cluster_domain);
+            (service.to_owned(), format!("http://{host}"))
+        };
         let config = contract::ApiConfig {
-            name: component.to_owned(),
-            base_path: api.base_path.clone().unwrap_or_default(),
-            schema: component.replace('-', "_"),
-            types: api.types.clone(),
             cache_classes: spec.classes.iter().map(cache_class).collect(),
             cdn: spec.cdn.as_ref().map(|cdn| contract::Cdn {
                 key_prefix: name.to_owned(),
                 purge: cdn.purge.as_ref().map(|purge| purge.format),
             }),
-            limits: contract::ApiLimits::default(),
+            services: api.services().map(url).collect(),
+            ..api.config(component)
         };
         if let Err(problems) = config.validate()
             && let Some(first) = problems.first()
@@ -143,17 +150,34 @@ impl ShippedApi {
     }
 }
 
-/// Adds the endpoint for purges to the declared variables, so that its values belong to the revision
-/// like those of every other Secret. A declared variable of the same name is kept.
-pub(super) fn add_purge_variables(spec: &mut AppServiceSpec) {
-    let Some(purge) = spec.cdn.as_ref().and_then(|cdn| cdn.purge.as_ref()) else {
-        return;
-    };
+fn check_rates(api: &Api) -> Result<(), Invalid> {
+    let needs_cache =
+        |it: &RequestLimits| !it.rates.is_empty() && it.without_cache != Some(WithoutCache::Local);
+    if api.cache.is_none() && api.limits.as_ref().is_some_and(needs_cache) {
+        return Err(Invalid::new(
+            "spec.api.limits.rates",
+            "need a `cache` to count over all replicas: set one, or set `withoutCache: Local`",
+        ));
+    }
+    Ok(())
+}
+
+/// Adds the endpoint for purges and the first administrator to the declared variables, so that their
+/// values belong to the revision like those of every other Secret. A declared variable of the same
+/// name is kept.
+pub(super) fn add_secret_variables(spec: &mut AppServiceSpec) {
+    let purge = spec.cdn.as_ref().and_then(|cdn| cdn.purge.as_ref());
+    let purge = purge.map(|purge| &purge.secret_name);
+    let auth = spec.api.as_ref().and_then(|api| api.auth.as_ref());
+    let administrator = auth.and_then(|auth| auth.administrator_secret_name.as_ref());
     let env = &mut spec.template.program.env;
-    for (name, key) in [
-        (contract::PURGE_URL, "url"),
-        (contract::PURGE_TOKEN, "token"),
+    for (name, secret, key) in [
+        (contract::PURGE_URL, purge, "url"),
+        (contract::PURGE_TOKEN, purge, "token"),
+        (contract::ADMINISTRATOR_EMAIL, administrator, "email"),
+        (contract::ADMINISTRATOR_PASSWORD, administrator, "password"),
     ] {
+        let Some(secret) = secret else { continue };
         if env.iter().any(|declared| declared.name == name) {
             continue;
         }
@@ -161,7 +185,7 @@ pub(super) fn add_purge_variables(spec: &mut AppServiceSpec) {
             name: name.to_owned(),
             value: None,
             secret_key_ref: Some(KeyReference {
-                name: purge.secret_name.clone(),
+                name: secret.clone(),
                 key: key.to_owned(),
             }),
             config_map_key_ref: None,

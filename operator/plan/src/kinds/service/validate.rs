@@ -154,7 +154,7 @@ pub(super) fn validate(
     let name = object_name(metadata, NAME_CHARS_MAX)?;
     let mut spec = object.spec.clone();
     let revision = Revision::of(&spec).map_err(|error| Invalid::new("spec", error.to_string()))?;
-    api::add_purge_variables(&mut spec);
+    api::add_secret_variables(&mut spec);
     check_size(&spec.template)?;
     let extensions = &spec.container.extensions;
     let template = &spec.template;
@@ -162,11 +162,12 @@ pub(super) fn validate(
     let replicas = scale.map_or(template.replicas, |scale| Some(scale.max));
     let (component, part_of) = metadata::component(metadata);
     program::check(extensions, &component, replicas.unwrap_or(1))?;
+    let namespace = metadata.namespace.clone().unwrap_or_default();
     let release = spec.template.release.clone().unwrap_or_default();
     let annotations = metadata.annotations.as_ref();
     let command = annotations.and_then(|annotations| annotations.get(release::COMMAND));
     Ok(ValidatedService {
-        workload: workload(&spec, &name, &component, settings)?,
+        workload: workload(&spec, &name, &namespace, &component, settings)?,
         policy: policy(&release),
         release,
         record: object
@@ -181,7 +182,7 @@ pub(super) fn validate(
         exclusive: ExclusiveClaims::default(),
         component,
         part_of,
-        namespace: metadata.namespace.clone().unwrap_or_default(),
+        namespace,
         uid: metadata.uid.clone().unwrap_or_default(),
         cluster_domain: settings.cluster_domain.clone(),
         name,
@@ -214,6 +215,7 @@ fn check_size(template: &ServiceTemplate) -> Result<(), Invalid> {
 fn workload(
     spec: &AppServiceSpec,
     name: &str,
+    namespace: &str,
     component: &str,
     settings: &Settings,
 ) -> Result<Workload, Invalid> {
@@ -228,7 +230,7 @@ fn workload(
             })
         }
         (None, Some(api)) => {
-            let api = ShippedApi::new(api, spec, name, component, settings)?;
+            let api = ShippedApi::new(api, spec, name, namespace, component, settings)?;
             Ok(Workload::Api(Box::new(api)))
         }
         _ => {

@@ -1,11 +1,11 @@
-//! Validates indexes, access rules, events and cache classes.
+//! Validates indexes, events and cache classes.
 
 use std::collections::BTreeSet;
 
 use super::Problems;
 use crate::types::{
-    Access, Action, Column, Event, Index, IndexKind, ModelEvent, ModelIndex, Publish, System,
-    TypeCache, bound, name::snake,
+    Column, Event, Index, IndexKind, ModelEvent, ModelIndex, Publish, System, TypeCache, bound,
+    name::snake,
 };
 
 /// Maximum length of an identifier in PostgreSQL, which truncates longer ones.
@@ -53,47 +53,6 @@ pub(super) fn index(
         fields: fields.clone(),
         kind: *kind,
     })
-}
-
-/// Actions that anonymous callers may perform.
-pub(super) fn access(
-    at: &str,
-    rules: &[Access],
-    is_part: bool,
-    problems: &mut Problems,
-) -> Vec<Action> {
-    if is_part && !rules.is_empty() {
-        problems.add(
-            format!("{at}.access"),
-            "is not allowed for a part, which has the access rules of its parent",
-        );
-    }
-    check_names_unique(
-        &format!("{at}.access"),
-        rules.iter().map(|rule| rule.name.as_str()),
-        problems,
-    );
-    let mut allowed = Vec::new();
-    for Access { name, roles, allow } in rules {
-        let at = format!("{at}.access[{name}]");
-        check_name(&at, name, problems);
-        if roles.is_empty() {
-            problems.add(format!("{at}.roles"), "must have at least one role");
-        }
-        if allow.is_empty() {
-            problems.add(format!("{at}.allow"), "must have at least one action");
-        }
-        // `anonymous` is the only role, so every rule applies to it.
-        for action in allow {
-            match action {
-                Action::Write => {
-                    allowed.extend([Action::Create, Action::Update, Action::Delete]);
-                }
-                action => allowed.push(*action),
-            }
-        }
-    }
-    allowed
 }
 
 pub(super) fn event(
@@ -169,7 +128,7 @@ pub(super) fn check_names_unique<'a>(
 const NOT_A_LABEL: &str =
     "must be lower-case letters, digits and dashes, start with a letter and not end with a dash";
 
-fn check_name(at: &str, name: &str, problems: &mut Problems) {
+pub(super) fn check_name(at: &str, name: &str, problems: &mut Problems) {
     if !bound::is_name(name, 40) {
         problems.add(
             at,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{Ids, Problems};
 use crate::types::{
-    Column, Decimal, Field, FieldType, Kind, Literal, PartOf, Relation, System, bound,
+    Column, Decimal, Field, FieldAccess, FieldType, Kind, Literal, PartOf, Relation, System, bound,
     name::{lower_first, snake},
 };
 
@@ -32,11 +32,9 @@ pub(super) fn of_field(at: &str, field: &Field, problems: &mut Problems) -> Opti
         None => None,
     };
     (problems.found.len() == before).then(|| Column {
-        name: field.name.clone(),
-        column,
-        kind,
         optional: field.optional,
         default,
+        ..required(field.name.clone(), column, kind, &field.access)
     })
 }
 
@@ -57,15 +55,13 @@ pub(super) fn of_relation(
         problems.add(format!("{at}.to"), unknown_type(&relation.to));
         return None;
     };
+    let kind = Kind::Reference {
+        to: *to,
+        inverse: relation.inverse.clone(),
+    };
     Some(Column {
-        name: relation.name.clone(),
-        column,
-        kind: Kind::Reference {
-            to: *to,
-            inverse: relation.inverse.clone(),
-        },
         optional: relation.optional,
-        default: None,
+        ..required(relation.name.clone(), column, kind, &relation.access)
     })
 }
 
@@ -81,16 +77,32 @@ pub(super) fn of_parent(
         problems.add(format!("{at}.type"), unknown_type(&part_of.whole));
         return None;
     };
-    Some(Column {
-        name: lower_first(&part_of.whole),
-        column: format!("{}_id", snake(&part_of.whole)),
-        kind: Kind::Reference {
-            to: *to,
-            inverse: Some(part_of.inverse.clone()),
-        },
+    let kind = Kind::Reference {
+        to: *to,
+        inverse: Some(part_of.inverse.clone()),
+    };
+    let column = format!("{}_id", snake(&part_of.whole));
+    let name = lower_first(&part_of.whole);
+    Some(required(name, column, kind, &FieldAccess::default()))
+}
+
+/// Column that needs a value and has no default.
+fn required(name: String, column: String, kind: Kind, access: &FieldAccess) -> Column {
+    let FieldAccess {
+        read_roles,
+        write_roles,
+        set_from,
+    } = access.clone();
+    Column {
+        name,
+        column,
+        kind,
         optional: false,
         default: None,
-    })
+        read_roles,
+        write_roles,
+        set_from: set_from.map(|it| it.claim),
+    }
 }
 
 /// Checks that names are unique and that no two names use the same column.
@@ -291,7 +303,12 @@ fn whole(text: &str) -> Option<i64> {
 }
 
 fn default(at: &str, text: &str, kind: &Kind, problems: &mut Problems) -> Option<Literal> {
-    let literal = match kind {
+    let allowed = format!("`{text}` is not a valid value of the field");
+    parsed(at, "default", literal(text, kind), &allowed, problems)
+}
+
+pub(super) fn literal(text: &str, kind: &Kind) -> Option<Literal> {
+    match kind {
         Kind::Text { max_length } => (text.chars().count() <= *max_length && !text.contains('\0'))
             .then(|| Literal::Text(text.to_owned())),
         Kind::Int { min, max } => whole(text)
@@ -307,14 +324,7 @@ fn default(at: &str, text: &str, kind: &Kind, problems: &mut Problems) -> Option
             .any(|value| value == text)
             .then(|| Literal::Text(text.to_owned())),
         Kind::Timestamp | Kind::Uuid | Kind::Reference { .. } => None,
-    };
-    if literal.is_none() {
-        problems.add(
-            format!("{at}.default"),
-            format!("`{text}` is not a valid value of the field"),
-        );
     }
-    literal
 }
 
 fn unknown_type(name: &str) -> String {

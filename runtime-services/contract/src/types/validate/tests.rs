@@ -70,9 +70,9 @@ fn a_part_has_the_access_rules_of_its_parent() {
         .map(|(id, _, name)| (id, name))
         .collect();
     assert_eq!(parts, [(item, "items")]);
-    assert!(model.anonymous_may(item, Action::Delete));
-    assert!(model.anonymous_may(product, Action::Read));
-    assert!(!model.anonymous_may(product, Action::Create));
+    assert!(model.allows(item, Action::Delete));
+    assert!(model.allows(product, Action::Read));
+    assert!(!model.allows(product, Action::Create));
     assert_eq!(
         model.parts(product).count(),
         0,
@@ -192,18 +192,5 @@ fn events_for_two_brokers_are_rejected() {
         [
             "types[Shipment].events[b].publish.broker: must be the same broker for all events of one API"
         ]
-    );
-}
-
-#[test]
-fn an_unknown_role_is_rejected() {
-    let error = serde_json::from_value::<Type>(serde_json::json!({
-        "name": "Product",
-        "access": [{"name": "staffOnly", "roles": ["staff"], "allow": ["Read"]}],
-    }));
-    let message = error.unwrap_err().to_string();
-    assert!(
-        message.contains("unknown variant `staff`, expected `anonymous`"),
-        "{message}"
     );
 }

@@ -79,7 +79,7 @@ impl<'a> CorsPolicies<'a> {
         });
         let fixed = [
             "add_header Access-Control-Max-Age $orlop_preflight_age always;",
-            "add_header Access-Control-Expose-Headers 'ETag, Link, Location' always;",
+            "add_header Access-Control-Expose-Headers 'ETag, Link, Location, RateLimit, RateLimit-Policy, Retry-After' always;",
             "add_header Vary Origin always;",
             "proxy_hide_header Access-Control-Allow-Origin;",
             "proxy_hide_header Access-Control-Allow-Credentials;",

@@ -1,10 +1,8 @@
 //! Headers of the requests to services.
 
-use std::{
-    fmt::Write as _,
-    net::{IpAddr, Ipv4Addr},
-};
+use std::fmt::Write as _;
 
+use orlop_contract::address::{PRIVATE_RANGES, Range};
 use orlop_crds::edge::Edge;
 
 /// Value of a header that nginx does not send.
@@ -23,16 +21,6 @@ const FORWARDED: [(&str, &str); 9] = [
     ("X-Request-ID", "$request_id"),
 ];
 
-/// Addresses of Ingress controllers and load balancers in the cluster's network, which are trusted
-/// unless the manifest names proxies.
-const PRIVATE_ADDRESSES: [&str; 5] = [
-    "10.0.0.0/8",
-    "100.64.0.0/10",
-    "172.16.0.0/12",
-    "192.168.0.0/16",
-    "fc00::/7",
-];
-
 /// Headers that HTTP/2 does not have.
 const CONNECTION: [(&str, &str); 2] = [
     ("Upgrade", "$orlop_upgrade"),
@@ -41,10 +29,12 @@ const CONNECTION: [(&str, &str); 2] = [
 
 pub(super) fn directives(edge: &Edge) -> String {
     let declared = edge.trusted_proxies.iter();
-    let declared: Vec<_> = declared.filter_map(|it| address_range(it)).collect();
+    let declared: Vec<_> = declared
+        .filter_map(|it| Some(Range::parse(it)?.to_string()))
+        .collect();
     let declared: Vec<&str> = declared.iter().map(String::as_str).collect();
     let mut text = trusted_proxies(match &declared[..] {
-        [] => &PRIVATE_ADDRESSES,
+        [] => &PRIVATE_RANGES,
         declared => declared,
     });
     text += MAPS;
@@ -134,29 +124,6 @@ const MAPS: &str = r"
         ''      $host;
     }
 ";
-
-/// An IP address or a range in CIDR notation, in a form that nginx accepts. It refuses some valid
-/// ones, such as `1:2:3:4:5:6:7::` and `255.255.255.255/32`. `None` for other texts.
-pub(in crate::kinds::platform) fn address_range(text: &str) -> Option<String> {
-    let (address, bits) = match text.split_once('/') {
-        Some((address, bits)) => (address, Some(bits.parse::<u8>().ok()?)),
-        None => (text, None),
-    };
-    let address: IpAddr = address.parse().ok()?;
-    let bits_max = if address.is_ipv4() { 32 } else { 128 };
-    let free = u8::checked_sub(bits_max, bits.unwrap_or(bits_max))?;
-    let mask = u128::MAX.checked_shl(free.into()).unwrap_or(0);
-    let first = match address {
-        IpAddr::V4(it) => {
-            Ipv4Addr::from(u32::try_from(u128::from(it.to_bits()) & mask).ok()?).into()
-        }
-        IpAddr::V6(it) => IpAddr::V6((it.to_bits() & mask).into()),
-    };
-    Some(match bits.filter(|_| free > 0) {
-        Some(bits) => format!("{first}/{bits}"),
-        None => first.to_string(),
-    })
-}
 
 fn trusted_proxies(ranges: &[&str]) -> String {
     let mut text = String::new();

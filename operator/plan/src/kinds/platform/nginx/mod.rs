@@ -13,6 +13,7 @@ mod cdn;
 mod cors;
 mod headers;
 mod log;
+mod rates;
 mod routes;
 mod servers;
 mod upstreams;
@@ -22,10 +23,7 @@ use std::collections::BTreeMap;
 use orlop_crds::edge::Edge;
 
 use self::cors::CorsPolicies;
-pub(super) use self::{
-    headers::address_range,
-    servers::{Server, servers},
-};
+pub(super) use self::servers::{Server, servers};
 use super::validate::{Routed, ValidatedPlatform};
 
 pub(super) const PORT: i32 = 8080;
@@ -74,6 +72,7 @@ fn config(platform: &ValidatedPlatform, routed: &[Routed<'_>], edge: &Edge) -> S
     text += &headers::directives(edge);
     text += &policies.maps();
     text += &cdn::directives(routed);
+    text += &rates::directives(routed);
     text += "\n";
     text += &upstreams::upstreams(platform, routed);
     text += &health();

@@ -8,7 +8,7 @@ use orlop_crds::{
 use super::{
     argument, cdn,
     cors::CorsPolicies,
-    lines,
+    lines, rates,
     upstreams::{preview_upstream, upstream},
 };
 use crate::kinds::platform::validate::Routed;
@@ -61,6 +61,9 @@ fn block(matched: &str, settings: &[String], pass: Vec<String>) -> String {
 fn settings(routed: &Routed<'_>, route: &Route) -> Vec<String> {
     let id = argument(&format!("{}/{}", routed.name, route.name));
     let mut lines = vec![format!("set $orlop_route {id};")];
+    if let Some(limit) = &route.rate_limit {
+        lines.extend(rates::limited(routed, route, limit));
+    }
     // The body of a gRPC request is a stream of messages without an end.
     let unlimited = (route.protocol() == RouteProtocol::Grpc).then_some(0);
     let bytes = route.max_body_size.as_ref().and_then(Quantity::units);

@@ -1,5 +1,6 @@
 //! Validation of the settings that become a part of the edge's configuration.
 
+use orlop_contract::address::Range;
 use orlop_crds::{
     edge::{Cors, Edge, EdgeTls, Route},
     release::PreviewHeader,
@@ -13,6 +14,8 @@ const PLAIN: &str = "-._~/:*+";
 /// Largest number of routes in all servers of the edge. Their configuration fits into a ConfigMap
 /// and into the default memory limit.
 const ROUTES_MAX: usize = 500;
+/// Largest number of routes with a rate limit. Each can use 1 MiB of the edge's memory.
+const RATE_LIMITS_MAX: usize = 64;
 
 pub(super) fn validate(routed: &[Routed<'_>], edge: &Edge) -> Result<(), Invalid> {
     for component in routed {
@@ -32,10 +35,15 @@ pub(super) fn validate(routed: &[Routed<'_>], edge: &Edge) -> Result<(), Invalid
     }
     origins("edge.cors", edge.cors.as_ref())?;
     for range in &edge.trusted_proxies {
-        if nginx::address_range(range).is_none() {
+        if Range::parse(range).is_none() {
             let message = format!("must be IP addresses or ranges of them, but one is '{range}'");
             return Err(invalid("edge.trustedProxies", &message));
         }
+    }
+    let all = routed.iter().flat_map(|it| it.routes);
+    if all.filter(|it| it.rate_limit.is_some()).count() > RATE_LIMITS_MAX {
+        let message = format!("must have at most {RATE_LIMITS_MAX} with a `rateLimit`");
+        return Err(invalid("routes", &message));
     }
     let servers = nginx::servers(routed, &edge.tls);
     let count: usize = servers.iter().map(nginx::Server::route_count).sum();
@@ -59,6 +67,7 @@ fn texts(field: &str, route: &Route) -> Result<(), Invalid> {
         buffering: _,
         cors,
         cdn,
+        rate_limit: _,
     } = route;
     let texts = [name, path].into_iter().chain(host);
     plain(field, texts.map(String::as_str))?;
@@ -92,13 +101,13 @@ mod tests {
     fn address_ranges_are_recognized() {
         for range in ["10.0.0.0/8", "192.0.2.1", "2001:db8::/32", "::1"] {
             assert_eq!(
-                nginx::address_range(range).as_deref(),
+                Range::parse(range).map(|it| it.to_string()).as_deref(),
                 Some(range),
                 "{range}"
             );
         }
         for other in ["10.0.0.0/33", "300.0.0.1", "10.0.0.0/", "example.com", ""] {
-            assert_eq!(nginx::address_range(other), None, "{other}");
+            assert_eq!(Range::parse(other), None, "{other}");
         }
     }
 

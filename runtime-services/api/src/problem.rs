@@ -1,30 +1,32 @@
 //! Error responses (RFC 9457).
 
-use std::error::Error;
+use std::{error::Error, time::Duration};
 
 use axum::{
     body::Body,
     http::{HeaderValue, StatusCode, header},
     response::Response,
 };
+use orlop_telemetry::trace::Context;
 use serde_json::{Value, json};
 
 use crate::{
+    limits::whole_secs,
     request::{Fault, Location, Rejection},
     store::StoreError,
 };
 
 /// Seconds after which the same request may succeed.
-const RETRY_AFTER: (&str, &str) = ("retry-after", "1");
+const RETRY_AFTER: (&str, HeaderValue) = ("retry-after", HeaderValue::from_static("1"));
 
 #[derive(Debug)]
-pub(super) struct Problem {
+pub(crate) struct Problem {
     status: StatusCode,
     /// Last part of the type, by which programs distinguish problems.
     name: &'static str,
     detail: String,
     faults: Vec<Fault>,
-    header: Option<(&'static str, &'static str)>,
+    header: Option<Box<(&'static str, HeaderValue)>>,
     /// Written to the log, not to the response.
     cause: Option<Box<dyn Error + Send + Sync>>,
 }
@@ -41,7 +43,7 @@ impl Problem {
         }
     }
 
-    pub(super) fn not_found() -> Self {
+    pub(crate) fn not_found() -> Self {
         Self::new(
             StatusCode::NOT_FOUND,
             "not-found",
@@ -49,33 +51,80 @@ impl Problem {
         )
     }
 
-    pub(super) fn forbidden(type_name: &str) -> Self {
-        let detail = format!("No access rule of {type_name} allows this.");
+    /// `what` is a type or a field.
+    pub(crate) fn forbidden(what: &str) -> Self {
+        let detail = format!("No access rule of {what} allows this.");
         Self::new(StatusCode::FORBIDDEN, "forbidden", detail)
     }
 
-    pub(super) fn method(allowed: &'static str) -> Self {
+    pub(crate) fn unauthorized(name: &'static str, detail: impl Into<String>) -> Self {
+        Self {
+            header: Some(Box::new((
+                "www-authenticate",
+                HeaderValue::from_static("Bearer"),
+            ))),
+            ..Self::new(StatusCode::UNAUTHORIZED, name, detail)
+        }
+    }
+
+    /// RFC 6750 section 3.1.
+    pub(crate) fn invalid_token(detail: String) -> Self {
+        let challenge = HeaderValue::from_static("Bearer error=\"invalid_token\"");
+        Self {
+            header: Some(Box::new(("www-authenticate", challenge))),
+            ..Self::unauthorized("invalid-token", detail)
+        }
+    }
+
+    /// Asks for a token instead, if the caller has none and could have sent one.
+    pub(crate) fn or_sign_in(self, lacks_token: bool) -> Self {
+        if lacks_token && self.status == StatusCode::FORBIDDEN {
+            return Self::unauthorized("token-missing", format!("{} Send a token.", self.detail));
+        }
+        self
+    }
+
+    /// The same request may succeed after `wait`.
+    pub(crate) fn too_many(detail: impl Into<String>, wait: Duration) -> Self {
+        Self {
+            header: Some(Box::new(("retry-after", whole_secs(wait).into()))),
+            ..Self::new(StatusCode::TOO_MANY_REQUESTS, "rate-limited", detail)
+        }
+    }
+
+    /// A service behind GraphQL has failed.
+    pub(crate) fn service(detail: &str) -> Self {
+        Self::new(StatusCode::BAD_GATEWAY, "service-failed", detail)
+    }
+
+    pub(crate) fn bad_request(name: &'static str, detail: impl Into<String>) -> Self {
+        Self::new(StatusCode::BAD_REQUEST, name, detail)
+    }
+
+    pub(crate) fn method(allowed: &str) -> Self {
         let detail = format!("The methods of this address are {allowed}.");
         Self {
-            header: Some(("allow", allowed)),
+            header: HeaderValue::from_str(allowed)
+                .ok()
+                .map(|it| Box::new(("allow", it))),
             ..Self::new(StatusCode::METHOD_NOT_ALLOWED, "method-not-allowed", detail)
         }
     }
 
-    pub(super) fn media_type(allowed: &'static str) -> Self {
+    pub(crate) fn media_type(allowed: &'static str) -> Self {
         let detail = format!("The body must be {allowed} without compression.");
         Self {
-            header: Some(("accept", allowed)),
+            header: Some(Box::new(("accept", HeaderValue::from_static(allowed)))),
             ..Self::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "media-type", detail)
         }
     }
 
-    pub(super) fn body_too_large(limit: usize) -> Self {
+    pub(crate) fn body_too_large(limit: usize) -> Self {
         let detail = format!("The body must have at most {limit} bytes.");
         Self::new(StatusCode::PAYLOAD_TOO_LARGE, "too-large", detail)
     }
 
-    pub(super) fn body_incomplete(cause: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
+    pub(crate) fn body_incomplete(cause: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
         Self {
             cause: Some(cause.into()),
             ..Self::new(
@@ -86,7 +135,7 @@ impl Problem {
         }
     }
 
-    pub(super) fn precondition_missing() -> Self {
+    pub(crate) fn precondition_missing() -> Self {
         Self::new(
             StatusCode::PRECONDITION_REQUIRED,
             "condition-missing",
@@ -94,7 +143,7 @@ impl Problem {
         )
     }
 
-    pub(super) fn header(name: &'static str, detail: &str) -> Self {
+    pub(crate) fn header(name: &'static str, detail: &str) -> Self {
         let fault = Fault {
             location: Location::Header(name),
             detail: detail.into(),
@@ -102,15 +151,11 @@ impl Problem {
         Rejection::Query(vec![fault]).into()
     }
 
-    pub(super) fn too_many_requests() -> Self {
-        Self::unavailable("Too many requests are in progress.")
-    }
-
-    pub(super) fn timeout() -> Self {
+    pub(crate) fn timeout() -> Self {
         Self::unavailable("The request took too long. A write may have taken effect.")
     }
 
-    pub(super) fn internal(cause: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
+    pub(crate) fn internal(cause: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
         Self {
             cause: Some(cause.into()),
             ..Self::new(
@@ -121,15 +166,41 @@ impl Problem {
         }
     }
 
-    fn unavailable(detail: &str) -> Self {
+    pub(crate) fn unavailable(detail: &str) -> Self {
         Self {
-            header: Some(RETRY_AFTER),
+            header: Some(Box::new(RETRY_AFTER)),
             ..Self::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", detail)
         }
     }
 
+    pub(crate) fn status(&self) -> StatusCode {
+        self.status
+    }
+
+    /// The detail and all faults in one line.
+    pub(crate) fn summary(&self) -> String {
+        let faults = self.faults.iter().map(|fault| {
+            let (_, name) = fault.location.parts();
+            format!(" `{name}`: {}.", fault.detail)
+        });
+        faults.fold(self.detail.clone(), |text, fault| text + &fault)
+    }
+
+    /// The problem as an entry of `errors` in GraphQL.
+    pub(crate) fn to_graphql(&self) -> Value {
+        let code = self.name.to_ascii_uppercase().replace('-', "_");
+        let mut entry = json!({"message": self.summary(), "extensions": {"code": code}});
+        if !self.faults.is_empty() {
+            entry["extensions"]["errors"] = self.faults.iter().map(error).collect();
+        }
+        if let Some(context) = Context::current().filter(|_| self.status.is_server_error()) {
+            entry["extensions"]["traceId"] = context.trace.to_string().into();
+        }
+        entry
+    }
+
     /// Logs errors of the server. Errors of clients are not logged.
-    pub(super) fn log(&self) {
+    pub(crate) fn log(&self) {
         let cause = self.cause.as_deref().map(|cause| cause as &dyn Error);
         if self.status == StatusCode::SERVICE_UNAVAILABLE {
             tracing::warn!(error = cause, detail = self.detail, "request not served");
@@ -138,7 +209,7 @@ impl Problem {
         }
     }
 
-    pub(super) fn into_response(self, trace_id: &str) -> Response {
+    pub(crate) fn into_response(self, trace_id: &str) -> Response {
         let mut body = json!({
             "type": format!("tag:orlop.dev,2026:problem/{}", self.name),
             "title": self.status.canonical_reason(),
@@ -157,19 +228,15 @@ impl Problem {
             HeaderValue::from_static("application/problem+json"),
         );
         headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-        if let Some((name, value)) = self.header {
-            headers.insert(name, HeaderValue::from_static(value));
+        if let Some((name, value)) = self.header.map(|header| *header) {
+            headers.insert(name, value);
         }
         response
     }
 }
 
 fn error(fault: &Fault) -> Value {
-    let (location, name) = match &fault.location {
-        Location::Pointer(pointer) => ("pointer", pointer.as_str()),
-        Location::Parameter(parameter) => ("parameter", parameter.as_str()),
-        Location::Header(header) => ("header", *header),
-    };
+    let (location, name) = fault.location.parts();
     json!({location: name, "detail": fault.detail})
 }
 
@@ -194,7 +261,8 @@ impl From<Rejection> for Problem {
                 "The body is not valid.".into(),
                 faults,
             ),
-            Rejection::Forbidden { type_name } => return Self::forbidden(&type_name),
+            Rejection::Forbidden(what) => return Self::forbidden(&what),
+            Rejection::TooComplex(detail) => return Self::bad_request("too-complex", detail),
         };
         Self {
             faults,
@@ -207,6 +275,11 @@ impl From<StoreError> for Problem {
     fn from(error: StoreError) -> Self {
         match error {
             StoreError::NotFound => Self::not_found(),
+            StoreError::Forbidden(type_name) => Self::forbidden(&type_name),
+            StoreError::TooManyValues => Self::bad_request(
+                "too-complex",
+                "The filters and the claims of the token must have at most 32,767 values, counted wherever they are used.",
+            ),
             StoreError::VersionChanged => Self::new(
                 StatusCode::PRECONDITION_FAILED,
                 "changed",
@@ -221,7 +294,7 @@ impl From<StoreError> for Problem {
                 sentence(&reason),
             ),
             StoreError::KeyInUse => Self {
-                header: Some(RETRY_AFTER),
+                header: Some(Box::new(RETRY_AFTER)),
                 ..Self::new(
                     StatusCode::CONFLICT,
                     "key-in-use",

@@ -1,4 +1,4 @@
-//! An HTTP server that records its requests, in place of a service or a CDN.
+//! An HTTP server that records its requests, in place of a service, a CDN or an issuer.
 
 use std::{
     net::SocketAddr,
@@ -12,6 +12,7 @@ use tokio::{net::TcpListener, sync::RwLock};
 
 pub(crate) type Received = http::Request<Bytes>;
 
+#[derive(Debug)]
 pub(crate) struct Mock {
     pub(crate) address: SocketAddr,
     /// Responses wait while a test holds the lock for writing.

@@ -12,7 +12,7 @@ pub struct Duration {
 }
 
 /// One to four numbers of up to five digits, each with a unit (GEP-2257).
-pub(crate) const PATTERN: &str = "^([0-9]{1,5}(h|m|s|ms)){1,4}$";
+pub const PATTERN: &str = "^([0-9]{1,5}(h|m|s|ms)){1,4}$";
 
 /// Text that is not a duration.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -1,11 +1,21 @@
 //! Configuration of `orlop-api`: a JSON file at [`CONFIG_PATH`] and environment variables.
 
-use std::collections::BTreeSet;
+mod auth;
+pub mod graphql;
+mod rates;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::types::{Model, Problem, Type, validate};
+use crate::{
+    address::Range,
+    types::{Model, Problem, Problems, Type, check_callers, validate},
+};
+pub use auth::{ADMINISTRATOR_ROLE, Algorithm, Auth, EMAIL_FIELD, ISSUER_URL, Issuer, ROLE_FIELD};
+pub use graphql::Graphql;
+pub use rates::{Method, Per, Rate, WithoutCache};
 
 /// Path of the mounted configuration file.
 pub const CONFIG_PATH: &str = "/etc/orlop/api/api.json";
@@ -30,9 +40,30 @@ pub const AMQP_URL: &str = "AMQP_URL";
 pub const PURGE_URL: &str = "CDN_PURGE_URL";
 /// Environment variable with the token of purge requests. Required with [`Cdn::purge`].
 pub const PURGE_TOKEN: &str = "CDN_PURGE_TOKEN";
+/// Environment variable with the email address of the first administrator.
+pub const ADMINISTRATOR_EMAIL: &str = "ADMINISTRATOR_EMAIL";
+/// Environment variable with the password of the first administrator.
+pub const ADMINISTRATOR_PASSWORD: &str = "ADMINISTRATOR_PASSWORD";
+
+/// Number of objects of a page without `limit`.
+pub const LIMIT_DEFAULT: u32 = 50;
+/// Maximum number of objects of a page or of an included list.
+pub const LIMIT_MAX: u32 = 200;
+/// Maximum number of sort fields. Further ones rarely change the order.
+pub const SORT_MAX: usize = 3;
+/// Maximum number of values of one `in`, so that a URL stays below the usual 8 KiB.
+pub const IN_MAX: usize = 100;
+/// Maximum number of included relations. Each is a subquery for every row.
+pub const INCLUDES_MAX: usize = 16;
+/// Default for the maximum number of levels of `include`.
+pub const REST_DEPTH: usize = 3;
+/// Maximum number of parts in one body, at all depths together. Each is a row of one statement.
+pub const PARTS_MAX: usize = 500;
+/// Length of a password. The minimum is that of NIST SP 800-63B-3.
+pub const PASSWORD_CHARS: std::ops::RangeInclusive<usize> = 8..=256;
 
 /// The configuration of one API.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ApiConfig {
     /// Name of the API in its OpenAPI document.
@@ -54,6 +85,15 @@ pub struct ApiConfig {
     /// Limits of requests. Default: see [`ApiLimits`].
     #[serde(default)]
     pub limits: ApiLimits,
+    /// Accepted tokens. Default: none, and every caller is anonymous.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub auth: Option<Auth>,
+    /// Settings of GraphQL. Default: none, and the API serves only REST.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub graphql: Option<Graphql>,
+    /// URLs of the services that answer fields of GraphQL, by their names.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub services: BTreeMap<String, String>,
 }
 
 /// Lifetime of the cache entries of one class.
@@ -105,6 +145,22 @@ pub struct ApiLimits {
     pub drain_seconds: u16,
     /// Time that the response to an `Idempotency-Key` is kept, in hours. Default: 24.
     pub idempotency_hours: u16,
+    /// Maximum number of levels of relations in a read. Default: 3 for REST, and 6 for GraphQL.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub depth: Option<u32>,
+    /// Maximum number of objects that a read could return. Default: none for REST, and 50,000 for
+    /// GraphQL.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cost: Option<u32>,
+    /// Limits on the number of requests. Default: none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rates: Vec<Rate>,
+    /// Behaviour of the rates without the cache. Default: each replica counts on its own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub without_cache: Option<WithoutCache>,
+    /// Proxies in `X-Forwarded-For`, as addresses or ranges. Default: all private addresses.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub trusted_proxies: Vec<String>,
 }
 
 impl Default for ApiLimits {
@@ -119,6 +175,11 @@ impl Default for ApiLimits {
             connections: 10,
             drain_seconds: 20,
             idempotency_hours: 24,
+            depth: None,
+            cost: None,
+            rates: Vec::new(),
+            without_cache: None,
+            trusted_proxies: Vec::new(),
         }
     }
 }
@@ -129,13 +190,36 @@ impl ApiConfig {
     /// # Errors
     /// All problems.
     pub fn validate(&self) -> Result<Model, Vec<Problem>> {
-        let mut problems = Vec::new();
-        let mut add = |path: String, message: &str| {
-            problems.push(Problem {
-                path,
-                message: message.to_owned(),
-            });
-        };
+        let mut problems = Problems::default();
+        self.check_settings(&mut problems);
+        let model = validate(&self.types).map_err(|found| {
+            let own = problems.found.drain(..);
+            own.chain(found).collect::<Vec<_>>()
+        })?;
+        check_callers(&model, self.auth.is_some(), &mut problems);
+        if let Some(auth) = &self.auth {
+            auth.check(&model, &mut problems);
+        }
+        if let Some(graphql) = &self.graphql {
+            graphql.check(&model, self.limits.request_millis, &mut problems);
+        }
+        for rate in &self.limits.rates {
+            rate.check(&model, self.auth.is_some(), &mut problems);
+        }
+        let mut proxies = self.limits.trusted_proxies.iter();
+        if let Some(proxy) = proxies.find(|it| Range::parse(it).is_none()) {
+            let message = format!("`{proxy}` must be an IP address or a range of addresses");
+            problems.add("limits.trustedProxies", message);
+        }
+        if problems.found.is_empty() {
+            Ok(model)
+        } else {
+            Err(problems.found)
+        }
+    }
+
+    fn check_settings(&self, problems: &mut Problems) {
+        let mut add = |path: String, message: &str| problems.add(path, message);
         if !is_base_path(&self.base_path) {
             add(
                 "basePath".into(),
@@ -176,14 +260,6 @@ impl ApiConfig {
                 );
             }
         }
-        match validate(&self.types) {
-            Ok(model) if problems.is_empty() => Ok(model),
-            Ok(_) => Err(problems),
-            Err(found) => {
-                problems.extend(found);
-                Err(problems)
-            }
-        }
     }
 }
 
@@ -215,74 +291,4 @@ fn is_schema(schema: &str) -> bool {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn config(base_path: &str) -> ApiConfig {
-        ApiConfig {
-            name: "shop".into(),
-            base_path: base_path.into(),
-            schema: "shop".into(),
-            types: Vec::new(),
-            cache_classes: Vec::new(),
-            cdn: None,
-            limits: ApiLimits::default(),
-        }
-    }
-
-    #[test]
-    fn a_base_path_is_empty_or_starts_with_a_slash() {
-        for good in ["", "/api", "/shop/api-2"] {
-            assert_eq!(config(good).validate().err(), None, "{good}");
-        }
-        for bad in ["/", "api", "/api/", "//", "/{id}", "/a b"] {
-            assert_eq!(
-                config(bad).validate().unwrap_err()[0].path,
-                "basePath",
-                "{bad}"
-            );
-        }
-    }
-
-    #[test]
-    fn a_key_prefix_contains_no_separator_of_keys() {
-        let problems = |prefix: &str| {
-            let mut config = config("");
-            config.cdn = Some(Cdn {
-                key_prefix: prefix.into(),
-                purge: None,
-            });
-            config.validate().err()
-        };
-        assert_eq!(problems("shop-api"), None);
-        for bad in ["", "a b", "a,b", "a:b", "a\n"] {
-            assert_eq!(problems(bad).unwrap()[0].path, "cdn.keyPrefix", "{bad}");
-        }
-    }
-
-    #[test]
-    fn an_unknown_cache_class_is_rejected() {
-        let mut config = config("");
-        config.types = vec![Type {
-            name: "Product".into(),
-            cache: Some(crate::types::TypeCache {
-                class: "products".into(),
-            }),
-            ..Type::default()
-        }];
-        assert!(
-            config.validate().is_ok(),
-            "without a cache the class has no effect"
-        );
-        config.cache_classes = vec![CacheClass {
-            name: "customers".into(),
-            prefix: "customer:".into(),
-            ttl_seconds: 60,
-        }];
-        let problems = config.validate().unwrap_err();
-        assert_eq!(
-            problems[0].to_string(),
-            "types[Product].cache.class: must be a class of the cache"
-        );
-    }
-}
+mod tests;

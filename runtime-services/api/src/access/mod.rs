@@ -1,0 +1,265 @@
+//! What one caller can read and write. No IO.
+//!
+//! Every statement that reads gets its rows from a [`Rows`], and only this module creates them. So
+//! no kind of read can leave out the access rules.
+
+mod caller;
+pub(crate) mod write;
+
+use orlop_contract::{
+    api::ApiConfig,
+    types::{Action, Column, EntityId, Kind, Model, ModelCondition, Operand},
+};
+use serde_json::Value as Json;
+
+use crate::{
+    member::{self, Member},
+    predicate::{Link, Predicate},
+    request::Rejection,
+    selection::Selection,
+    value::Value,
+};
+pub(crate) use caller::{Caller, Identity};
+
+/// Rows of one type that meet a predicate.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Rows {
+    entity: EntityId,
+    predicate: Predicate,
+}
+
+impl Rows {
+    /// Rows without the access rules: for the server's own use, and for a row that the caller has
+    /// just written.
+    pub(crate) fn unchecked(entity: EntityId, predicate: Predicate) -> Self {
+        Self { entity, predicate }
+    }
+
+    pub(crate) fn entity(&self) -> EntityId {
+        self.entity
+    }
+
+    pub(crate) fn predicate(&self) -> &Predicate {
+        &self.predicate
+    }
+
+    /// Those of the rows that also meet `filter`.
+    pub(crate) fn and(self, filter: Predicate) -> Self {
+        let predicate = Predicate::all([filter, self.predicate]);
+        Self { predicate, ..self }
+    }
+}
+
+/// Declared types with the settings that their access rules depend on.
+#[derive(Debug)]
+pub(crate) struct Policy {
+    pub(crate) model: Model,
+    pub(crate) has_auth: bool,
+    /// Type of the API's own users.
+    pub(crate) users: Option<EntityId>,
+}
+
+impl Policy {
+    pub(crate) fn new(settings: &ApiConfig, model: Model) -> Self {
+        let auth = settings.auth.as_ref();
+        Self {
+            has_auth: auth.is_some(),
+            users: auth.and_then(|auth| auth.users_in(&model)),
+            model,
+        }
+    }
+
+    pub(crate) fn of<'a>(&'a self, caller: &'a Caller) -> Access<'a> {
+        Access {
+            model: &self.model,
+            policy: self,
+            caller,
+        }
+    }
+}
+
+/// The rights of one caller.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Access<'a> {
+    pub(crate) model: &'a Model,
+    pub(crate) caller: &'a Caller,
+    policy: &'a Policy,
+}
+
+impl Access<'_> {
+    /// The rows that the caller can read.
+    ///
+    /// # Errors
+    /// If no rule lets a role of the caller read the type.
+    pub(crate) fn rows(self, entity: EntityId) -> Result<Rows, Rejection> {
+        let predicate = self.allowed(entity, Action::Read)?;
+        Ok(Rows { entity, predicate })
+    }
+
+    /// All members that the caller can read.
+    pub(crate) fn selection(self, entity: EntityId) -> Selection {
+        let declared = self.model.entity(entity);
+        Selection::named(member::those(declared, |column| self.can_read(column)))
+    }
+
+    /// Names of all fields that the caller cannot read, as one text.
+    pub(crate) fn hidden_fields(self) -> String {
+        let mut names = Vec::new();
+        for (_, entity) in self.model.entities() {
+            let hidden = entity.columns.iter().filter(|it| !self.can_read(it));
+            names.extend(hidden.flat_map(|it| [entity.name.as_str(), &it.name]));
+        }
+        names.join(" ")
+    }
+
+    /// Whether the API accepts tokens, and the caller has sent none.
+    pub(crate) fn lacks_token(self) -> bool {
+        self.policy.has_auth && self.caller.identity().is_none()
+    }
+
+    /// Finds a member that the caller selects, or filters or sorts by.
+    ///
+    /// # Errors
+    /// If the caller cannot read it.
+    pub(crate) fn member(self, entity: EntityId, name: &str) -> Result<Option<Member>, Rejection> {
+        let declared = self.model.entity(entity);
+        if let Some(column) = declared.column(name) {
+            self.check_read(entity, column)?;
+        }
+        Ok(member::named(declared, name))
+    }
+
+    /// Finds a relation or an inverse, and the rows that the caller can read through it.
+    ///
+    /// # Errors
+    /// If the caller cannot read the other type, or the reference. Following a reference shows its
+    /// value, in both directions.
+    pub(crate) fn follow(
+        self,
+        from: EntityId,
+        name: &str,
+    ) -> Result<Option<(Link, Rows)>, Rejection> {
+        if let Some(column) = self.model.entity(from).column(name) {
+            let Some(link) = link(column) else {
+                return Ok(None);
+            };
+            self.check_read(from, column)?;
+            let rows = self.rows(link.to)?;
+            return Ok(Some((link, rows)));
+        }
+        let mut inverses = self.model.inverses(from);
+        let Some((to, column, _)) = inverses.find(|(_, _, inverse)| *inverse == name) else {
+            return Ok(None);
+        };
+        self.check_read(to, column)?;
+        let link = Link {
+            to,
+            column: column.column.clone(),
+            many: true,
+        };
+        // A part has the rules of its parent, which the caller has already reached.
+        let rows = if self.model.entity(to).parent.as_ref() == Some(&column.name) {
+            Rows::unchecked(to, Predicate::TRUE)
+        } else {
+            self.rows(to)?
+        };
+        Ok(Some((link, rows)))
+    }
+
+    /// The rows on which a rule allows the action.
+    ///
+    /// # Errors
+    /// If no rule allows it to a role of the caller.
+    pub(crate) fn allowed(self, entity: EntityId, action: Action) -> Result<Predicate, Rejection> {
+        let forbidden = || Rejection::Forbidden(self.model.entity(entity).name.clone());
+        self.rule(entity, action).ok_or_else(forbidden)
+    }
+
+    fn rule(self, entity: EntityId, action: Action) -> Option<Predicate> {
+        if let Some(parent) = self.model.entity(entity).parent_column().and_then(link) {
+            let rule = self.rule(parent.to, action)?;
+            // A part always has a parent.
+            return Some(if rule.is_true() {
+                rule
+            } else {
+                Predicate::related(parent, rule)
+            });
+        }
+        let rules = self.model.rules(entity).iter();
+        let mut rules = rules
+            .filter(|rule| rule.actions.contains(&action) && self.caller.has_any(&rule.roles))
+            .peekable();
+        rules.peek()?;
+        Some(Predicate::any(rules.map(|rule| {
+            let conditions = rule.conditions.iter();
+            Predicate::all(conditions.map(|it| self.condition(entity, &it.relations, it)))
+        })))
+    }
+
+    /// `relations` lead from `entity` to the type with the field. Validation has checked the names.
+    fn condition(self, entity: EntityId, relations: &[String], of: &ModelCondition) -> Predicate {
+        let declared = self.model.entity(entity);
+        if let [first, rest @ ..] = relations {
+            let link = declared.column(first).and_then(link);
+            return link.map_or(Predicate::FALSE, |link| {
+                let other = self.condition(link.to, rest, of);
+                Predicate::related(link, other)
+            });
+        }
+        let Some(member) = member::named(declared, &of.field) else {
+            return Predicate::FALSE;
+        };
+        let values = match &of.operand {
+            Operand::Values(literals) => literals.iter().map(Value::from).collect(),
+            Operand::Claim(name) => {
+                let claimed = match self.caller.claim(name) {
+                    Some(Json::Array(values)) => values.as_slice(),
+                    Some(value) => std::slice::from_ref(value),
+                    None => &[],
+                };
+                let values = claimed.iter();
+                values.filter_map(|it| of_claim(&member.kind, it)).collect()
+            }
+        };
+        Predicate::one_of(member, values)
+    }
+
+    fn can_read(self, column: &Column) -> bool {
+        column.read_roles.is_empty() || self.caller.has_any(&column.read_roles)
+    }
+
+    fn check_read(self, entity: EntityId, column: &Column) -> Result<(), Rejection> {
+        if self.can_read(column) {
+            return Ok(());
+        }
+        Err(self.forbidden_column(entity, column))
+    }
+
+    fn forbidden_column(self, entity: EntityId, column: &Column) -> Rejection {
+        Rejection::Forbidden(format!(
+            "{}.{}",
+            self.model.entity(entity).name,
+            column.name
+        ))
+    }
+}
+
+fn link(column: &Column) -> Option<Link> {
+    let Kind::Reference { to, .. } = column.kind else {
+        return None;
+    };
+    Some(Link {
+        to,
+        column: column.column.clone(),
+        many: false,
+    })
+}
+
+/// `None` if no field of this kind can have the value. Issuers send numbers with and without quotes.
+fn of_claim(kind: &Kind, claim: &Json) -> Option<Value> {
+    match claim {
+        Json::String(text) => Value::from_text(kind, text).ok(),
+        Json::Number(_) | Json::Bool(_) => Value::from_text(kind, &claim.to_string()).ok(),
+        Json::Null | Json::Array(_) | Json::Object(_) => None,
+    }
+}

@@ -1,0 +1,214 @@
+//! Checks of writes.
+//!
+//! They run before the write. Otherwise the error of a unique index would show a value to a caller
+//! whom the rules refuse.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use orlop_contract::{
+    api::EMAIL_FIELD,
+    types::{Action, Column, EntityId, Kind, System},
+};
+use uuid::Uuid;
+
+use super::{Access, Rows, of_claim};
+use crate::{
+    predicate::Predicate,
+    request::{
+        Rejection,
+        body::{Change, NewObject},
+        etag::Precondition,
+    },
+    value::Value,
+};
+
+/// Condition of a write that only the database can decide.
+#[derive(Clone, Debug)]
+pub(crate) struct Check {
+    pub(crate) predicate: Predicate,
+    pub(crate) refusal: Refusal,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Refusal {
+    /// No rule of the type with this name allows the write.
+    Forbidden(String),
+    /// The reference in this column leads to a row that is missing or hidden. Both look the same.
+    Reference(EntityId, usize),
+}
+
+/// Existing object that a caller changes or deletes.
+#[derive(Clone, Debug)]
+pub(crate) struct Target {
+    pub(crate) id: Uuid,
+    /// The rows of its type that exist for the caller.
+    pub(crate) rows: Rows,
+    /// Their predicates refer to the row before the write.
+    pub(crate) checks: Vec<Check>,
+    pub(crate) precondition: Precondition,
+}
+
+impl Access<'_> {
+    /// # Errors
+    /// If no rule lets a role of the caller create objects of the type.
+    pub(crate) fn creation(self, object: &NewObject) -> Result<Vec<Check>, Rejection> {
+        let columns = &self.model.entity(object.entity).columns;
+        let value = |name: &str| {
+            if name == System::Id.column() {
+                return Some(Value::Uuid(object.id));
+            }
+            let at = columns.iter().position(|column| column.column == name)?;
+            object.values.get(at).cloned()
+        };
+        let rule = self.allowed(object.entity, Action::Create)?;
+        let mut checks = self.references_of_new(object);
+        checks.extend(self.check(object.entity, rule.with_values(&value)));
+        Ok(without_foreign_keys(checks))
+    }
+
+    /// The object must meet a rule before and after the change, and stay readable.
+    ///
+    /// # Errors
+    /// If no rule lets a role of the caller update objects of the type.
+    pub(crate) fn update(
+        self,
+        entity: EntityId,
+        id: Uuid,
+        changes: &[Change],
+        precondition: Precondition,
+    ) -> Result<Target, Rejection> {
+        let columns = &self.model.entity(entity).columns;
+        let value = |name: &str| {
+            let mut changes = changes.iter();
+            let (_, value) = changes.find(|(at, _)| columns[*at].column == name)?;
+            Some(value.clone())
+        };
+        let (rule, known) = (self.allowed(entity, Action::Update)?, self.known(entity));
+        let after = Predicate::all([rule.with_values(&value), known.with_values(&value)]);
+        let mut checks = Vec::from_iter(self.check(entity, rule));
+        let references = changes.iter().map(|(at, value)| (entity, *at, value));
+        checks.extend(self.references(references));
+        checks.extend(self.check(entity, after));
+        Ok(Target {
+            id,
+            rows: Rows::unchecked(entity, known),
+            checks: without_foreign_keys(checks),
+            precondition,
+        })
+    }
+
+    /// # Errors
+    /// If no rule lets a role of the caller delete objects of the type.
+    pub(crate) fn deletion(
+        self,
+        entity: EntityId,
+        id: Uuid,
+        precondition: Precondition,
+    ) -> Result<Target, Rejection> {
+        let rule = self.allowed(entity, Action::Delete)?;
+        Ok(Target {
+            id,
+            rows: Rows::unchecked(entity, self.known(entity)),
+            checks: Vec::from_iter(self.check(entity, rule)),
+            precondition,
+        })
+    }
+
+    /// Checks that a new object and its parts refer only to rows that exist for the caller.
+    pub(crate) fn references_of_new(self, object: &NewObject) -> Vec<Check> {
+        let mut values = Vec::new();
+        let mut objects = vec![object];
+        while let Some(next) = objects.pop() {
+            let parent = self.model.entity(next.entity).parent.as_ref();
+            let columns = self.model.entity(next.entity).columns.iter();
+            for (at, (column, value)) in columns.zip(&next.values).enumerate() {
+                let is_own_parent = next.id != object.id && parent == Some(&column.name);
+                if !is_own_parent {
+                    values.push((next.entity, at, value));
+                }
+            }
+            objects.extend(next.parts.iter().flatten());
+        }
+        self.references(values.into_iter())
+    }
+
+    /// Checks a value that the caller sends for a column, and returns it as it is stored.
+    ///
+    /// # Errors
+    /// If the caller cannot set the column.
+    pub(crate) fn sent(
+        self,
+        entity: EntityId,
+        column: &Column,
+        value: Value,
+    ) -> Result<Value, Rejection> {
+        let is_open = column.write_roles.is_empty() && column.set_from.is_none();
+        if !is_open && !self.caller.has_any(&column.write_roles) {
+            return Err(self.forbidden_column(entity, column));
+        }
+        let is_login = self.policy.users == Some(entity) && column.name == EMAIL_FIELD;
+        Ok(match value {
+            // The unique index then refuses an address that differs only in its case.
+            Value::Text(text) if is_login => Value::Text(text.trim().to_lowercase()),
+            value => value,
+        })
+    }
+
+    /// Value of a column with `setFrom`, if the caller has a claim that fits.
+    pub(crate) fn claimed(self, column: &Column) -> Option<Value> {
+        let claim = self.caller.claim(column.set_from.as_ref()?)?;
+        of_claim(&column.kind, claim)
+    }
+
+    /// The rows that exist for the caller: it can change and refer to no others.
+    ///
+    /// An API without tokens can have types that nobody reads. Knowing an id is enough there.
+    fn known(self, entity: EntityId) -> Predicate {
+        self.rule(entity, Action::Read)
+            .unwrap_or(if self.policy.has_auth {
+                Predicate::FALSE
+            } else {
+                Predicate::TRUE
+            })
+    }
+
+    fn references<'a>(
+        self,
+        values: impl Iterator<Item = (EntityId, usize, &'a Value)>,
+    ) -> Vec<Check> {
+        let mut ids: BTreeMap<_, BTreeSet<Uuid>> = BTreeMap::new();
+        for (entity, at, value) in values {
+            let column = &self.model.entity(entity).columns[at];
+            // The issuer of the token vouches for an id in a claim.
+            if let (Kind::Reference { to, .. }, Value::Uuid(id)) = (&column.kind, value)
+                && self.claimed(column).as_ref() != Some(value)
+            {
+                ids.entry((entity, at, *to)).or_default().insert(*id);
+            }
+        }
+        let checks = ids.into_iter().map(|((entity, at, to), ids)| Check {
+            predicate: Predicate::exist(to, ids.into_iter().collect(), self.known(to)),
+            refusal: Refusal::Reference(entity, at),
+        });
+        checks.collect()
+    }
+
+    fn check(self, entity: EntityId, predicate: Predicate) -> Option<Check> {
+        (!predicate.is_true()).then(|| Check {
+            predicate,
+            refusal: Refusal::Forbidden(self.model.entity(entity).name.clone()),
+        })
+    }
+}
+
+/// Saves the statement of the checks if the foreign keys do all of them anyway.
+fn without_foreign_keys(mut checks: Vec<Check>) -> Vec<Check> {
+    let is_foreign_key = |check: &Check| {
+        matches!(check.refusal, Refusal::Reference(..))
+            && matches!(&check.predicate, Predicate::Exist(_, _, condition) if condition.is_true())
+    };
+    if checks.iter().all(is_foreign_key) {
+        checks.clear();
+    }
+    checks
+}

@@ -1,0 +1,153 @@
+//! What a read returns. REST and GraphQL both describe their reads with these types.
+
+use orlop_contract::types::EntityId;
+
+use crate::{access::Rows, member::Member, predicate::Link, request::page::Page};
+
+/// Rows, and what is returned for them.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Read {
+    pub(crate) rows: Rows,
+    pub(crate) returns: Returns,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Returns {
+    /// The only row, or null.
+    Object(Selection),
+    List(Page, Selection),
+    Count,
+}
+
+/// Values of one row.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Selection {
+    pub(crate) outputs: Vec<Output>,
+    pub(crate) form: Form,
+}
+
+/// JSON of a row.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Form {
+    /// An object with the names of the outputs.
+    Named,
+    /// An array. GraphQL uses it, because clients choose the names in its responses.
+    Positional,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Output {
+    Member(Member),
+    Related(Box<Related>),
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Related {
+    pub(crate) name: String,
+    pub(crate) link: Link,
+    pub(crate) read: Read,
+}
+
+impl Output {
+    pub(crate) fn name(&self) -> &str {
+        match self {
+            Self::Member(member) => &member.name,
+            Self::Related(related) => &related.name,
+        }
+    }
+}
+
+impl Selection {
+    pub(crate) fn named(members: impl Iterator<Item = Member>) -> Self {
+        Self {
+            outputs: members.map(Output::Member).collect(),
+            form: Form::Named,
+        }
+    }
+
+    pub(crate) fn positional() -> Self {
+        Self {
+            outputs: Vec::new(),
+            form: Form::Positional,
+        }
+    }
+
+    /// Position of a member among the outputs.
+    pub(crate) fn position(&self, member: &Member) -> Option<usize> {
+        let is_member = |it: &Output| matches!(it, Output::Member(it) if it.name == member.name);
+        self.outputs.iter().position(is_member)
+    }
+
+    /// Adds a member unless it is selected already. Returns its position.
+    pub(crate) fn add_member(&mut self, member: Member) -> usize {
+        let known = self.position(&member);
+        known.unwrap_or_else(|| self.add(Output::Member(member)))
+    }
+
+    /// Returns the position of the related rows.
+    pub(crate) fn add_related(&mut self, name: &str, link: Link, read: Read) -> usize {
+        let name = name.to_owned();
+        self.add(Output::Related(Box::new(Related { name, link, read })))
+    }
+
+    fn add(&mut self, output: Output) -> usize {
+        self.outputs.push(output);
+        self.outputs.len() - 1
+    }
+
+    pub(crate) fn related(&self) -> impl Iterator<Item = &Related> {
+        self.outputs.iter().filter_map(|output| match output {
+            Output::Member(_) => None,
+            Output::Related(related) => Some(&**related),
+        })
+    }
+
+    pub(crate) fn without_related(&self) -> Self {
+        let members = self
+            .outputs
+            .iter()
+            .filter(|it| matches!(it, Output::Member(_)));
+        Self {
+            outputs: members.cloned().collect(),
+            form: self.form,
+        }
+    }
+
+    /// Whether it needs no other row.
+    pub(crate) fn is_flat(&self) -> bool {
+        self.related().next().is_none()
+    }
+
+    /// Largest number of objects that it can return, with its own.
+    pub(crate) fn cost(&self) -> u64 {
+        let related = self.related().map(|it| it.read.cost());
+        related.fold(1, u64::saturating_add)
+    }
+
+    /// Adds the other types on which the values depend.
+    pub(crate) fn add_types(&self, types: &mut Vec<EntityId>) {
+        for related in self.related() {
+            related.read.add_types(types);
+        }
+    }
+}
+
+impl Read {
+    /// Adds the types on which the result depends.
+    pub(crate) fn add_types(&self, types: &mut Vec<EntityId>) {
+        types.push(self.rows.entity());
+        self.rows.predicate().add_types(types);
+        if let Returns::Object(below) | Returns::List(_, below) = &self.returns {
+            below.add_types(types);
+        }
+    }
+
+    /// Largest number of objects that it can return.
+    pub(crate) fn cost(&self) -> u64 {
+        match &self.returns {
+            Returns::Object(selection) => selection.cost(),
+            Returns::List(page, selection) => selection.cost().saturating_mul(page.limit.into()),
+            Returns::Count => 1,
+        }
+    }
+}

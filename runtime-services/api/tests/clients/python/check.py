@@ -1,0 +1,25 @@
+"""Runs Schemathesis with all its checks, as the administrator if the API has one."""
+
+import json
+import os
+import subprocess
+import sys
+import urllib.request
+
+API = os.environ["API"]
+
+
+def authorization() -> list[str]:
+    with urllib.request.urlopen(f"{API}/openapi.json", timeout=30) as response:
+        if "/auth/login" not in json.load(response)["paths"]:
+            return []
+    login = json.dumps({"email": os.environ["EMAIL"], "password": os.environ["PASSWORD"]})
+    request = urllib.request.Request(f"{API}/auth/login", login.encode(), {"content-type": "application/json"})
+    with urllib.request.urlopen(request, timeout=30) as response:
+        return ["--header", f"Authorization: Bearer {json.load(response)['accessToken']}"]
+
+
+program = os.path.join(os.path.dirname(sys.executable), "schemathesis")
+options = ["--checks", "all", "--seed", "1", "--max-examples", "50", "--generation-database", "none"]
+command = [program, "run", f"{API}/openapi.json", *options, *authorization()]
+sys.exit(subprocess.run(command, env={**os.environ, "SCHEMATHESIS_HOOKS": "hooks.py"}, check=False).returncode)

@@ -1,0 +1,227 @@
+//! The OpenAPI 3.1 document.
+
+mod accounts;
+mod decimal;
+mod parameters;
+mod schemas;
+
+use orlop_contract::{
+    api::{ApiConfig, LIMIT_MAX, REST_DEPTH},
+    types::{ANONYMOUS, Action, EntityId, Model},
+};
+use serde_json::{Map, Value, json};
+
+use schemas::reference;
+
+/// Builds the document.
+#[must_use]
+pub fn document(config: &ApiConfig, model: &Model) -> Value {
+    let mut paths = Map::new();
+    let mut schemas = Map::from_iter([("Problem".to_owned(), schemas::problem())]);
+    for (id, entity) in model.entities() {
+        let name = &entity.name;
+        for (action, below, method, mut operation) in
+            reads(config, model, id).into_iter().chain(writes(name))
+        {
+            if !model.allows(id, action) {
+                continue;
+            }
+            if config.auth.is_some() {
+                operation["security"] = security(model, id, action);
+            }
+            let path = paths.entry(format!("/{}{below}", entity.path));
+            path.or_insert_with(|| json!({}))[method] = operation;
+        }
+        schemas.insert(name.clone(), schemas::object(model, id));
+        schemas.insert(format!("New{name}"), schemas::new_object(model, id, false));
+        schemas.insert(format!("{name}Changes"), schemas::changes(entity));
+        if entity.parent.is_some() {
+            schemas.insert(
+                format!("New{name}InWhole"),
+                schemas::new_object(model, id, true),
+            );
+        }
+    }
+    let mut components = json!({"schemas": schemas});
+    if let Some(auth) = &config.auth {
+        components["securitySchemes"] =
+            json!({"token": {"type": "http", "scheme": "bearer", "bearerFormat": "JWT"}});
+        let users = auth.users_in(model).into_iter();
+        paths.extend(users.flat_map(|users| accounts::paths(auth, model, users)));
+    }
+    json!({
+        "openapi": "3.1.0",
+        "info": {"title": config.name, "version": "1"},
+        "servers": [{"url": if config.base_path.is_empty() { "/" } else { &config.base_path }}],
+        "paths": paths,
+        "components": components,
+    })
+}
+
+/// The action, the path below the collection, the method and the description.
+type Operation = (Action, &'static str, &'static str, Value);
+
+fn reads(config: &ApiConfig, model: &Model, id: EntityId) -> [Operation; 3] {
+    let entity = model.entity(id);
+    let name = &entity.name;
+    let page = json!({
+        "type": "object",
+        "required": ["items", "next"],
+        "properties": {
+            "items": {"type": "array", "maxItems": LIMIT_MAX, "items": reference(name)},
+            "next": {"type": ["string", "null"], "description": "`after` of the next page, or null on the last page"},
+        },
+    });
+    let count = json!({"type": "object", "required": ["count"], "properties": {"count": {"type": "integer", "minimum": 0}}});
+    let depth = config
+        .limits
+        .depth
+        .map_or(REST_DEPTH, |depth| depth as usize);
+    let include = Vec::from_iter(parameters::include(model, id, depth));
+    let filters = parameters::filters(entity);
+    let of_list = [&parameters::page(entity)[..], &filters, &include].concat();
+    let of_object = [&[parameters::id()][..], &include].concat();
+    [
+        ("list", "", of_list, "A page", page),
+        ("count", "/count", filters, "The number of objects", count),
+        ("get", "/{id}", of_object, "The object with its ETag", reference(name)),
+    ]
+    .map(|(verb, below, mut parameters, meaning, schema)| {
+        parameters.push(parameters::if_none_match());
+        let mut responses = responses("200", meaning, Some(&schema));
+        responses["304"] = json!({"description": "The stored response is current"});
+        let operation = json!({"operationId": format!("{verb}{name}"), "parameters": parameters, "responses": responses});
+        (Action::Read, below, "get", operation)
+    })
+}
+
+fn writes(name: &str) -> [Operation; 3] {
+    let target = [parameters::id(), parameters::if_match()];
+    let create = json!({
+        "operationId": format!("create{name}"),
+        "parameters": [parameters::idempotency_key()],
+        "requestBody": body(&["application/json"], &reference(&format!("New{name}"))),
+        "responses": responses("201", "Created", Some(&reference(name))),
+    });
+    let media_types = ["application/merge-patch+json", "application/json"];
+    let mut update = json!({
+        "operationId": format!("update{name}"),
+        "parameters": target,
+        "requestBody": body(&media_types, &reference(&format!("{name}Changes"))),
+        "responses": responses("200", "The changed object", Some(&reference(name))),
+    });
+    let mut delete = json!({
+        "operationId": format!("delete{name}"),
+        "parameters": target,
+        "responses": responses("204", "Deleted", None),
+    });
+    for operation in [&mut update, &mut delete] {
+        let responses = &mut operation["responses"];
+        for (status, meaning) in [
+            ("412", "The object has changed"),
+            ("428", "If-Match is missing"),
+        ] {
+            responses[status] = responses["default"].clone();
+            responses[status]["description"] = meaning.into();
+        }
+    }
+    [
+        (Action::Create, "", "post", create),
+        (Action::Update, "/{id}", "patch", update),
+        (Action::Delete, "/{id}", "delete", delete),
+    ]
+}
+
+/// An empty entry makes the token optional.
+fn security(model: &Model, id: EntityId, action: Action) -> Value {
+    let rules = model
+        .rules(id)
+        .iter()
+        .filter(|rule| rule.actions.contains(&action));
+    if rules
+        .flat_map(|rule| &rule.roles)
+        .any(|role| role == ANONYMOUS)
+    {
+        return json!([{"token": []}, {}]);
+    }
+    json!([{"token": []}])
+}
+
+fn body(media_types: &[&str], schema: &Value) -> Value {
+    let content = media_types
+        .iter()
+        .map(|it| ((*it).to_owned(), json!({"schema": schema})));
+    json!({"required": true, "content": content.collect::<Map<_, _>>()})
+}
+
+fn responses(status: &str, description: &str, schema: Option<&Value>) -> Value {
+    let mut success = json!({"description": description});
+    if let Some(schema) = schema {
+        success["content"] = json!({"application/json": {"schema": schema}});
+    }
+    json!({
+        status: success,
+        "default": {"description": "Error", "content":
+            {"application/problem+json": {"schema": reference("Problem")}}},
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn described() -> Value {
+        let rule =
+            |roles: &[&str], allow: &[&str]| json!([{"name": "a", "roles": roles, "allow": allow}]);
+        let config: ApiConfig = serde_json::from_value(json!({
+            "name": "shop",
+            "schema": "shop",
+            "auth": {"issuers": [{"name": "a", "url": "https://a.example", "audience": "shop"}]},
+            "types": [
+                {"name": "Secret"},
+                {"name": "Page", "access": rule(&["anonymous"], &["Read"])},
+                {
+                    "name": "Order",
+                    "relations": [{"name": "page", "to": "Page", "inverse": "orders"}, {"name": "secret", "to": "Secret"}],
+                    "access": rule(&["staff"], &["Read", "Create"]),
+                },
+                {"name": "Item", "partOf": {"type": "Order", "inverse": "items"}},
+            ],
+        }))
+        .unwrap();
+        document(&config, &config.validate().unwrap())
+    }
+
+    #[test]
+    fn every_reference_in_the_document_is_defined() {
+        let document = described();
+        for reference in document.to_string().split("#/components/schemas/").skip(1) {
+            let name = reference.split('"').next().unwrap();
+            assert!(
+                document["components"]["schemas"].get(name).is_some(),
+                "{name}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_document_has_what_a_rule_allows_and_says_whether_it_needs_a_token() {
+        let paths = &described()["paths"];
+        assert!(paths.get("/secrets").is_none());
+        assert!(paths["/orders/{id}"].get("patch").is_none());
+        assert_eq!(
+            paths["/pages"]["get"]["security"],
+            json!([{"token": []}, {}])
+        );
+        assert_eq!(paths["/items"]["post"]["security"], json!([{"token": []}]));
+        let include = &paths["/pages/{id}"]["get"]["parameters"][1]["schema"]["items"]["enum"];
+        let expected = [
+            "orders",
+            "orders.page",
+            "orders.items",
+            "orders.page.orders",
+            "orders.items.order",
+        ];
+        assert_eq!(*include, json!(expected));
+    }
+}
