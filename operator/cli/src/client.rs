@@ -43,7 +43,7 @@ pub(crate) struct Source {
 pub(crate) fn run(verb: &Verb) -> Result<(), Failure> {
     let (Verb::Ts { source, .. } | Verb::Openapi(source) | Verb::Graphql(source)) = verb;
     let (config, model) = find(source)?;
-    let document = || format!("{:#}\n", orlop_descriptions::openapi(&config, &model));
+    let document = || orlop_descriptions::openapi(&config, &model) + "\n";
     match verb {
         Verb::Ts { out, .. } => Ok(write_typescript(&document(), out)?),
         Verb::Openapi(_) => Ok(output::print(&document())?),

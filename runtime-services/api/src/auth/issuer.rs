@@ -74,10 +74,15 @@ impl Issuer {
 
     /// The keys, after a further read if none of them fits the token. `None` if that read fails:
     /// the token may be valid.
-    pub(super) async fn keys_for(&self, header: &Header) -> Option<Arc<Vec<PublicKey>>> {
+    pub(super) async fn keys_for(self: &Arc<Self>, header: &Header) -> Option<Arc<Vec<PublicKey>>> {
         let known = || Arc::clone(&self.keys.read().unwrap_or_else(PoisonError::into_inner));
-        let is_known = known().iter().any(|key| key.fits(header));
-        (is_known || self.refresh().await).then(known)
+        if known().iter().any(|key| key.fits(header)) {
+            return Some(known());
+        }
+        // In a task of its own, so that a client cannot stop all reads by disconnecting.
+        let issuer = Arc::clone(self);
+        let read = tokio::spawn(async move { issuer.refresh().await });
+        matches!(read.await, Ok(true)).then(known)
     }
 
     /// Reads the keys, unless that has just been done. After a failure the known keys stay. Returns
@@ -89,8 +94,6 @@ impl Issuer {
         {
             return succeeded;
         }
-        // Also pauses the reads if this request is cancelled.
-        *last_read = Some((Instant::now(), false));
         let issuer = self.declared.name.as_str();
         let result = self.read().await;
         *last_read = Some((Instant::now(), result.is_ok()));

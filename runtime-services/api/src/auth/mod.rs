@@ -40,7 +40,7 @@ const VERIFIED_MAX: usize = 10_000;
 
 #[derive(Debug)]
 pub(crate) struct Auth {
-    issuers: Vec<Issuer>,
+    issuers: Vec<Arc<Issuer>>,
     pub(crate) users: Option<Users>,
     needed_claims: BTreeSet<String>,
     /// Callers by the hashes of their tokens, with the end of their entries.
@@ -74,7 +74,7 @@ impl Auth {
             users = Some(own);
         }
         let issuers = auth.issuers.iter();
-        let issuers = issuers.map(|declared| Issuer::new(declared, metrics.clone()));
+        let issuers = issuers.map(|declared| Issuer::new(declared, metrics.clone()).map(Arc::new));
         Ok(Some(Self {
             issuers: issuers.collect::<Result<_, _>>()?,
             users,
@@ -87,7 +87,7 @@ impl Auth {
     pub(crate) async fn maintain(&self) {
         let issuers = async {
             loop {
-                futures::future::join_all(self.issuers.iter().map(Issuer::refresh)).await;
+                futures::future::join_all(self.issuers.iter().map(|it| it.refresh())).await;
                 tokio::time::sleep(issuer::REFRESH).await;
             }
         };

@@ -16,6 +16,9 @@ const SELECTIONS_MAX: usize = 2000;
 /// A field of the introspection counts this often, because it is answered for the whole schema. The
 /// usual introspection query has about 250.
 const INTROSPECTION_WEIGHT: usize = 4;
+/// Maximum number of aliases in the introspection. Each can repeat a part of the answer for every
+/// field of the schema.
+const INTROSPECTION_ALIASES_MAX: usize = 16;
 /// Maximum number of values in all arguments, with each variable counted wherever it is used.
 const VALUES_MAX: usize = 100_000;
 
@@ -45,6 +48,7 @@ pub(super) struct Fields<'a> {
     variables: Map<String, Json>,
     selections: Cell<usize>,
     values: Cell<usize>,
+    aliases: Cell<usize>,
 }
 
 impl<'a> Fields<'a> {
@@ -59,6 +63,7 @@ impl<'a> Fields<'a> {
             variables,
             selections: Cell::new(0),
             values: Cell::new(0),
+            aliases: Cell::new(0),
         }
     }
 
@@ -124,8 +129,15 @@ impl<'a> Fields<'a> {
         Ok(())
     }
 
-    /// Counts everything below a field against the limit.
+    /// Counts a field of the introspection and everything below it against the limits.
     pub(super) fn count(&self, group: &Group<'a>) -> Result<(), Rejection> {
+        let aliases = usize::from(group.key() != group.name());
+        spend(
+            &self.aliases,
+            aliases,
+            INTROSPECTION_ALIASES_MAX,
+            "aliases in its introspection",
+        )?;
         self.collect(&group.below)?
             .iter()
             .try_for_each(|it| self.count(it))

@@ -115,7 +115,7 @@ impl Api {
             limiter,
             metrics,
         } = components;
-        let json = Bytes::from(orlop_descriptions::openapi(settings, &policy.model).to_string());
+        let json = Bytes::from(orlop_descriptions::openapi(settings, &policy.model));
         let limits = &settings.limits;
         Self {
             routes: Routes::new(&settings.base_path, &policy.model),

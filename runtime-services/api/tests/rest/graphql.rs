@@ -201,6 +201,7 @@ async fn a_request_beyond_a_limit_is_refused_before_it_reaches_the_database() {
         format!("{{ orders(where: {{or: [{}]}}) {{ count }} }}", "{note: {eq: \"\"}} ".repeat(101)),
         format!("{{ {} }}", aliases(101, "products { count }")),
         format!("{{ products {{ items {{ {} }} }} }}", aliases(2001, "id")),
+        format!("{{ __schema {{ types {{ fields {{ {} }} }} }} }}", aliases(17, "name")),
         format!("mutation {{ {} }}", aliases(21, "__typename")),
         format!("{{ __type(name: \"Query\") {{ ...F0 }} }} {} fragment F30 on __Type {{ name }}", doubling.collect::<Vec<_>>().concat()),
     ] {

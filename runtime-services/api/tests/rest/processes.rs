@@ -289,3 +289,27 @@ async fn a_rate_holds_over_three_replicas_of_which_one_is_killed() {
         "{served} served, {refused} refused"
     );
 }
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn the_descriptions_of_a_large_api_fit_into_the_memory_of_its_pods() {
+    let postgres = Postgres::start().await;
+    let fields: Value = (0..48)
+        .map(|at| json!({"name": format!("f{at}"), "type": "Text"}))
+        .collect();
+    let access = json!([{"name": "all", "roles": ["anonymous"], "allow": ["Read", "Write"]}]);
+    let types =
+        (0..64).map(|at| json!({"name": format!("T{at}"), "fields": fields, "access": access}));
+    let mut settings = config(types.collect());
+    settings.graphql = serde_json::from_value(json!({})).unwrap();
+    let mut program = Program::start_as(&settings, &[("DATABASE_URL", &postgres.url())]);
+    program.until_ready().await;
+    let document = program.api.get("/api/openapi.json").await.expect(200);
+    assert!(document.body.len() > 5_000_000);
+    // Half of the default limit.
+    assert!(
+        program.resident() < 128 << 20,
+        "{} bytes",
+        program.resident()
+    );
+}

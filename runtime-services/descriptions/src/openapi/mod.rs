@@ -5,6 +5,8 @@ mod decimal;
 mod parameters;
 mod schemas;
 
+use std::{collections::BTreeMap, fmt};
+
 use orlop_contract::{
     api::{ApiConfig, LIMIT_MAX, REST_DEPTH},
     types::{ANONYMOUS, Action, EntityId, Model},
@@ -13,49 +15,89 @@ use serde_json::{Map, Value, json};
 
 use schemas::reference;
 
-/// Builds the document.
+/// Builds the document as JSON.
 #[must_use]
-pub fn document(config: &ApiConfig, model: &Model) -> Value {
-    let mut paths = Map::new();
-    let mut schemas = Map::from_iter([("Problem".to_owned(), schemas::problem())]);
+pub fn document(config: &ApiConfig, model: &Model) -> String {
+    let (mut paths, mut schemas) = (Object::default(), Object::default());
+    schemas.add("Problem", schemas::problem());
     for (id, entity) in model.entities() {
         let name = &entity.name;
-        for (action, below, method, mut operation) in
-            reads(config, model, id).into_iter().chain(writes(name))
-        {
-            if !model.allows(id, action) {
-                continue;
-            }
-            if config.auth.is_some() {
-                operation["security"] = security(model, id, action);
-            }
-            let path = paths.entry(format!("/{}{below}", entity.path));
-            path.or_insert_with(|| json!({}))[method] = operation;
+        for (below, item) in items(config, model, id) {
+            paths.add(&format!("/{}{below}", entity.path), item);
         }
-        schemas.insert(name.clone(), schemas::object(model, id));
-        schemas.insert(format!("New{name}"), schemas::new_object(model, id, false));
-        schemas.insert(format!("{name}Changes"), schemas::changes(entity));
+        schemas.add(name, schemas::object(model, id));
+        schemas.add(&format!("New{name}"), schemas::new_object(model, id, false));
+        schemas.add(&format!("{name}Changes"), schemas::changes(entity));
         if entity.parent.is_some() {
-            schemas.insert(
-                format!("New{name}InWhole"),
+            schemas.add(
+                &format!("New{name}InWhole"),
                 schemas::new_object(model, id, true),
             );
         }
     }
-    let mut components = json!({"schemas": schemas});
+    let mut components = Object::default();
+    components.add("schemas", schemas);
     if let Some(auth) = &config.auth {
-        components["securitySchemes"] =
-            json!({"token": {"type": "http", "scheme": "bearer", "bearerFormat": "JWT"}});
+        let token = json!({"type": "http", "scheme": "bearer", "bearerFormat": "JWT"});
+        components.add("securitySchemes", json!({"token": token}));
         let users = auth.users_in(model).into_iter();
-        paths.extend(users.flat_map(|users| accounts::paths(auth, model, users)));
+        for (path, item) in users.flat_map(|users| accounts::paths(auth, model, users)) {
+            paths.add(&path, item);
+        }
     }
-    json!({
-        "openapi": "3.1.0",
-        "info": {"title": config.name, "version": "1"},
-        "servers": [{"url": if config.base_path.is_empty() { "/" } else { &config.base_path }}],
-        "paths": paths,
-        "components": components,
-    })
+    let url = if config.base_path.is_empty() {
+        "/"
+    } else {
+        &config.base_path
+    };
+    let mut document = Object::default();
+    document.add("openapi", json!("3.1.0"));
+    document.add("info", json!({"title": config.name, "version": "1"}));
+    document.add("servers", json!([{"url": url}]));
+    document.add("paths", paths);
+    document.add("components", components);
+    document.to_string()
+}
+
+/// A JSON object whose members are text already. As a tree of values, the document of a large API
+/// would need more memory than its pods have.
+#[derive(Default)]
+struct Object(BTreeMap<String, String>);
+
+impl Object {
+    fn add(&mut self, name: &str, json: impl fmt::Display) {
+        self.0.insert(name.to_owned(), json.to_string());
+    }
+}
+
+impl fmt::Display for Object {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("{")?;
+        for (at, (name, json)) in self.0.iter().enumerate() {
+            write!(
+                f,
+                "{}{}:{json}",
+                if at == 0 { "" } else { "," },
+                json!(name)
+            )?;
+        }
+        f.write_str("}")
+    }
+}
+
+/// The allowed operations of a type, by their paths below its collection.
+fn items(config: &ApiConfig, model: &Model, id: EntityId) -> BTreeMap<&'static str, Object> {
+    let mut items: BTreeMap<_, Object> = BTreeMap::new();
+    let all = reads(config, model, id)
+        .into_iter()
+        .chain(writes(&model.entity(id).name));
+    for (action, below, method, mut operation) in all.filter(|(it, ..)| model.allows(id, *it)) {
+        if config.auth.is_some() {
+            operation["security"] = security(model, id, action);
+        }
+        items.entry(below).or_default().add(method, operation);
+    }
+    items
 }
 
 /// The action, the path below the collection, the method and the description.
@@ -189,7 +231,7 @@ mod tests {
             ],
         }))
         .unwrap();
-        document(&config, &config.validate().unwrap())
+        serde_json::from_str(&document(&config, &config.validate().unwrap())).unwrap()
     }
 
     #[test]
