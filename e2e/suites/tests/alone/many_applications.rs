@@ -42,6 +42,9 @@ async fn fifty_applications_take_little_memory_and_time_and_a_restart_writes_not
     in_namespace("many", async |namespace| {
         let operator = Operator::of(&namespace.cluster);
         operator.leads().await?;
+        // Otherwise its memory would depend on which of its code earlier tests have used.
+        operator.kill().await?;
+        operator.leads().await?;
         create_secrets(namespace).await?;
         create_applications(namespace).await?;
         passes_without_change_are_quick(namespace, &operator).await?;
