@@ -18,6 +18,7 @@ jobs:
         # A test of xtask compares this list with the names of `cargo xtask soak`.
         name:
         - api
+        - brokers
         - cache
         - complete
         - database

@@ -9,7 +9,7 @@ images:
   edge: orlop.dev/orlop-edge:0.2.0
   # -- Image of DatabaseTiers that declare no image.
   postgres: orlop.dev/orlop-postgres:0.2.0
-  # -- Image of BrokerTiers that declare no image.
+  # -- Image of RabbitMQ, for BrokerTiers that declare no image.
   rabbitmq: orlop.dev/orlop-rabbitmq:0.2.0
   # -- Image of CacheTiers that declare no image.
   valkey: orlop.dev/orlop-valkey:0.2.0
@@ -19,6 +19,10 @@ images:
   api: orlop.dev/orlop-api:0.2.0
   # -- Image of the proxies of CacheTiers that declare no image for them.
   cache: orlop.dev/orlop-cache:0.2.0
+  # -- Image of Kafka, for BrokerTiers that declare no image.
+  kafka: orlop.dev/orlop-kafka:0.2.0
+  # -- Image of the agent, the workers and the APIs that connect to a Kafka.
+  kafkaRuntime: orlop.dev/orlop-kafka-runtime:0.2.0
   # -- Always, IfNotPresent or Never, for the operator's pod.
   pullPolicy: IfNotPresent
   # -- Names of Secrets in the release's namespace with credentials for the operator's registry.

@@ -172,6 +172,13 @@ impl Api {
         brokers
     }
 
+    /// Whether its events go to topics of a Kafka.
+    #[must_use]
+    pub fn has_topics(&self) -> bool {
+        let mut events = self.types.iter().flat_map(|declared| &declared.events);
+        events.any(|event| event.publish.topic.is_some())
+    }
+
     /// Whether a type has events.
     #[must_use]
     pub fn has_events(&self) -> bool {

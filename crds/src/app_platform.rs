@@ -192,6 +192,16 @@ pub struct WorkerComponent {
 
     #[serde(flatten)]
     pub spec: WorkerPoolSpec,
+
+    /// Components that your own consumer connects to beside its broker, as for a service. Default:
+    /// none.
+    // It comes after `spec`, so that it replaces the field of the same name there.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(
+        length(max = 24),
+        extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
+    )]
+    pub uses: Vec<ComponentUse>,
 }
 
 /// API of the application. Its database, its cache and the brokers of its events are components.

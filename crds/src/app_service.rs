@@ -112,18 +112,19 @@ pub struct AppServiceSpec {
     pub uses: Vec<Use>,
 }
 
-/// Object that a service connects to: exactly one of `service`, `database`, `cache` and `broker`.
+/// Object that a service connects to: exactly one of `service`, `database`, `cache`, `broker` and
+/// `kafka`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = [{
-    "rule": "[has(self.service), has(self.database), has(self.cache), has(self.broker)].filter(x, x).size() == 1",
-    "message": "exactly one of `service`, `database`, `cache`, `broker` must be set"
+    "rule": "[has(self.service), has(self.database), has(self.cache), has(self.broker), has(self.kafka)].filter(x, x).size() == 1",
+    "message": "exactly one of `service`, `database`, `cache`, `broker`, `kafka` must be set"
 }]))]
 pub struct Use {
     /// Name in the environment variables: `api` sets `API_URL`.
     #[schemars(length(min = 1, max = 20), regex(pattern = rules::LABEL))]
     pub name: String,
-    /// AppService. Exactly one of `service`, `database`, `cache` and `broker` must be set.
+    /// AppService. Exactly one of `service`, `database`, `cache`, `broker` and `kafka` must be set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service: Option<ObjectReference>,
     /// DatabaseTier.
@@ -132,9 +133,12 @@ pub struct Use {
     /// CacheTier.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cache: Option<ObjectReference>,
-    /// BrokerTier.
+    /// BrokerTier with RabbitMQ.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub broker: Option<ObjectReference>,
+    /// BrokerTier with Kafka.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kafka: Option<ObjectReference>,
     /// Port of a `service` with `protocol: TCP`. Default: HTTP at port 80.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 65535))]
@@ -151,13 +155,15 @@ impl Use {
             database,
             cache,
             broker,
+            kafka,
             port: _,
         } = self;
         let service = service.as_ref().map(|it| UseTarget::Service(&it.name));
         let database = database.as_ref().map(|it| UseTarget::Database(&it.name));
         let cache = cache.as_ref().map(|it| UseTarget::Cache(&it.name));
         let broker = broker.as_ref().map(|it| UseTarget::Broker(&it.name));
-        service.or(database).or(cache).or(broker)
+        let kafka = kafka.as_ref().map(|it| UseTarget::Kafka(&it.name));
+        service.or(database).or(cache).or(broker).or(kafka)
     }
 }
 
@@ -167,7 +173,9 @@ pub enum UseTarget<'a> {
     Service(&'a str),
     Database(&'a str),
     Cache(&'a str),
+    /// A broker with RabbitMQ.
     Broker(&'a str),
+    Kafka(&'a str),
 }
 
 /// Reference to an object in the same namespace.

@@ -1,10 +1,13 @@
-//! BrokerTier: a message broker with its queues.
+//! BrokerTier: a message broker with its queues or topics.
+
+mod kafka;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use self::kafka::{Kafka, Topic};
 use crate::{
     Duration, Quantity,
     pod::{PodOptions, Resources},
@@ -23,15 +26,35 @@ use crate::{
     status = "BrokerTierStatus",
     category = "orlop",
     derive = "PartialEq",
-    doc = "Message broker with its queues.",
+    doc = "Message broker with its queues or topics.",
     validation = kube::core::Rule::new(rules::SHORT_NAME).message(rules::SHORT_NAME_MESSAGE),
     printcolumn(name = "Nodes", type_ = "string", json_path = ".status.summary"),
     printcolumn(name = "Endpoint", type_ = "string", json_path = ".status.endpoint")
 )]
 #[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = [
+    {
+        "rule": "has(self.rabbitmq) ? !has(self.kafka) : has(self.kafka) || has(self.external)",
+        "message": "one of `rabbitmq`, `kafka`, `external` must be set, and not both `rabbitmq` and `kafka`"
+    },
+    {
+        "rule": format!("!has(self.external) || !({} || {})", has_node_settings("rabbitmq"), has_node_settings("kafka")),
+        "message": "with `external`, `rabbitmq` may only have `queues`, and `kafka` only `topics`"
+    }
+]))]
 pub struct BrokerTierSpec {
-    /// RabbitMQ with quorum queues.
-    pub rabbitmq: RabbitMq,
+    /// RabbitMQ with quorum queues. One of `rabbitmq`, `kafka` and `external` must be set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rabbitmq: Option<RabbitMq>,
+
+    /// Kafka with its topics. One of `rabbitmq`, `kafka` and `external` must be set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kafka: Option<Kafka>,
+
+    /// A broker that runs elsewhere. It is a Kafka if `kafka` is set, and otherwise a RabbitMQ. The
+    /// declared queues or topics are created on it. Default: Orlop runs the broker.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external: Option<ExternalBroker>,
 
     /// Whether messages and credentials stay when this object is deleted. A new object with the
     /// same name uses them again. Default: `Keep`.
@@ -47,6 +70,45 @@ impl BrokerTierSpec {
     pub fn deletion(&self) -> DeletionPolicy {
         self.deletion.unwrap_or_default()
     }
+
+    /// The declared queues of a RabbitMQ.
+    #[must_use]
+    pub fn queues(&self) -> &[Queue] {
+        self.rabbitmq.as_ref().map_or(&[], |it| &it.queues)
+    }
+
+    /// The declared topics of a Kafka.
+    #[must_use]
+    pub fn topics(&self) -> &[Topic] {
+        self.kafka.as_ref().map_or(&[], |it| &it.topics)
+    }
+
+    /// Retry settings of the declared queue or topic. `None` if it is not declared.
+    #[must_use]
+    pub fn retry_of(&self, name: &str) -> Option<&Option<Retry>> {
+        let queues = self.queues().iter().map(|it| (&it.name, &it.retry));
+        let topics = self.topics().iter().map(|it| (&it.name, &it.retry));
+        let found = queues.chain(topics).find(|(known, _)| *known == name);
+        found.map(|(_, retry)| retry)
+    }
+}
+
+/// CEL expression: the engine has a setting that only concerns nodes which Orlop runs.
+fn has_node_settings(engine: &str) -> String {
+    let fields = ["image", "nodes", "storage", "storageClassName", "resources"];
+    let any = fields.map(|field| format!("has(self.{engine}.{field})"));
+    format!("has(self.{engine}) && ({})", any.join(" || "))
+}
+
+/// A broker that runs elsewhere.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ExternalBroker {
+    /// Secret with its address and credentials. RabbitMQ needs `uri` and `management-uri`. Kafka
+    /// needs `bootstrap-servers` and `security-protocol`, and for SASL `sasl-mechanism`, `username`
+    /// and `password`. `ca.crt` contains the certificate of a private authority.
+    #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
+    pub secret_name: String,
 }
 
 /// RabbitMQ with quorum queues.
@@ -59,9 +121,13 @@ pub struct RabbitMq {
     #[schemars(length(min = 1, max = 512), regex(pattern = rules::IMAGE))]
     pub image: Option<String>,
 
-    /// Number of nodes. Only 1 is supported. Default: 1.
+    /// Number of nodes: 1, 3 or 5. Three survive the loss of one zone. It can change in both
+    /// directions while the broker runs. Default: 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1, max = 1))]
+    #[schemars(range(min = 1, max = 5), extend("x-kubernetes-validations" = [{
+        "rule": "self % 2 == 1",
+        "message": "must be 1, 3 or 5, because a queue needs a majority of the nodes"
+    }]))]
     pub nodes: Option<i32>,
 
     /// Size of the volume of each node. It can grow if the storage class allows it. Default: 1Gi.
@@ -91,6 +157,7 @@ pub struct RabbitMq {
 
 impl RabbitMq {
     pub const DEFAULT_NODES: i32 = 1;
+    pub const NODES_MAX: u8 = 5;
     pub const DEFAULT_STORAGE: &str = "1Gi";
 
     #[must_use]
@@ -120,15 +187,6 @@ impl Queue {
     #[must_use]
     pub fn retry(&self) -> Retry {
         self.retry.clone().unwrap_or_default()
-    }
-
-    /// Time after which a dead letter is deleted.
-    #[must_use]
-    pub fn keep_dead_letters(&self) -> Duration {
-        self.dead_letter
-            .as_ref()
-            .and_then(|dead_letter| dead_letter.keep)
-            .unwrap_or(DeadLetter::DEFAULT_KEEP)
     }
 }
 
@@ -188,12 +246,29 @@ pub struct DeadLetter {
 
 impl DeadLetter {
     pub const DEFAULT_KEEP: Duration = Duration::from_secs(336 * 3600);
+
+    /// Time after which a dead letter of a queue or a topic with these settings is deleted.
+    #[must_use]
+    pub fn keep(settings: Option<&Self>) -> Duration {
+        let keep = settings.and_then(|settings| settings.keep);
+        keep.unwrap_or(Self::DEFAULT_KEEP)
+    }
 }
 
 crate::status! {
     /// Last observed state and recorded decisions.
     pub struct BrokerTierStatus {
-        /// Declared queues that exist on the broker with all their parts.
+        /// Number of nodes that a RabbitMQ cluster has now. It follows `nodes` one node at a time.
+        /// Absent for one node.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub members: Option<i32>,
+        /// Whether the last of the members is being removed. A removal that has begun is completed.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        pub is_removing_member: bool,
+        /// Whether every node has all messages, so that one node may stop. Absent for one node.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub replication: Option<Replication>,
+        /// Declared queues or topics that exist on the broker with all their parts.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         #[schemars(length(max = 64))]
         pub queues: Vec<String>,
@@ -215,10 +290,18 @@ crate::status! {
         /// Secret with the address and the credentials of the broker.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub binding: Option<BindingReference>,
-        /// Values in use, including defaults.
+        /// Values in use, including defaults. Absent for an external broker.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub effective: Option<EffectiveBroker>,
     }
+}
+
+/// Whether every node has all messages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub enum Replication {
+    Complete,
+    Incomplete,
 }
 
 /// Number of messages.

@@ -8,13 +8,13 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
     CustomResourceDefinition, JSONSchemaProps, JSONSchemaPropsOrArray,
 };
 
-/// Bytes of descriptions below which a repeated type keeps them, because the reference to the other
+/// Bytes of descriptions below which a repeated field keeps them, because the reference to the other
 /// place would save little.
-const DESCRIPTIONS_BYTES_MIN: usize = 250;
+const DESCRIPTIONS_BYTES_MIN: usize = 120;
 /// The field that users know best. Its types keep their descriptions.
 const FIRST: &str = "services";
 
-/// Describes each type once. A further field of the same type says where, so that `kubectl explain`
+/// Describes each type and field once. A repetition says where, so that `kubectl explain`
 /// still leads to every description. Nothing changes for validation.
 #[must_use]
 pub fn compact(mut definition: CustomResourceDefinition) -> CustomResourceDefinition {
@@ -26,25 +26,39 @@ pub fn compact(mut definition: CustomResourceDefinition) -> CustomResourceDefini
     definition
 }
 
-/// `described`: the descriptions below each earlier field, and its path. The recursion ends because
-/// no type contains itself.
-fn describe_once(schema: &mut JSONSchemaProps, path: &str, described: &mut Vec<(String, String)>) {
+/// A field whose descriptions stay.
+struct Described {
+    path: String,
+    own: String,
+    /// The descriptions of all fields below.
+    below: String,
+}
+
+/// The recursion ends because no type contains itself.
+fn describe_once(schema: &mut JSONSchemaProps, path: &str, described: &mut Vec<Described>) {
     let mut fields: Vec<_> = fields(schema).collect();
     fields.sort_by_key(|(name, _)| *name != FIRST);
     for (name, field) in fields {
         let (path, mut undescribed) = (format!("{path}.{name}"), field.clone());
-        let descriptions = take_descriptions(&mut undescribed);
-        if descriptions.len() < DESCRIPTIONS_BYTES_MIN {
-            continue;
-        }
-        if let Some((_, first)) = described.iter().find(|(it, _)| *it == descriptions) {
-            let own = field.description.as_deref().unwrap_or_default();
-            undescribed.description = Some(format!("{own} Fields: see `{first}`."));
-            *field = undescribed;
-        } else {
-            describe_once(field, &path, described);
-            described.push((descriptions, path));
-        }
+        let below = take_descriptions(&mut undescribed);
+        let own = field.description.clone().unwrap_or_default();
+        let same_type = || described.iter().filter(|it| it.below == below);
+        let same_field = same_type().find(|it| it.own == own);
+        let reference = match (same_field, same_type().next()) {
+            (Some(first), _) if own.len() + below.len() >= DESCRIPTIONS_BYTES_MIN => {
+                format!("See `{}`.", first.path)
+            }
+            (_, Some(first)) if below.len() >= DESCRIPTIONS_BYTES_MIN => {
+                format!("{own} Fields: see `{}`.", first.path)
+            }
+            _ => {
+                describe_once(field, &path, described);
+                described.push(Described { path, own, below });
+                continue;
+            }
+        };
+        undescribed.description = Some(reference);
+        *field = undescribed;
     }
 }
 
@@ -81,13 +95,16 @@ mod tests {
     fn explain(root: &mut JSONSchemaProps, path: &[&str]) -> String {
         let mut schema = &mut *root;
         for (index, name) in path.iter().enumerate() {
-            let own = schema.description.clone().unwrap_or_default();
-            if let Some((_, other)) = own.split_once(" Fields: see `") {
+            schema = fields(schema).find(|(it, _)| it == name).unwrap().1;
+            let own = schema.description.clone().unwrap();
+            let of_fields = own
+                .split_once(" Fields: see `")
+                .filter(|_| index + 1 < path.len());
+            if let Some(other) = own.strip_prefix("See `").or(of_fields.map(|it| it.1)) {
                 let other = other.trim_end_matches("`.").split('.').skip(1);
-                let path: Vec<_> = other.chain(path[index..].iter().copied()).collect();
+                let path: Vec<_> = other.chain(path[index + 1..].iter().copied()).collect();
                 return explain(root, &path);
             }
-            schema = fields(schema).find(|(it, _)| it == name).unwrap().1;
         }
         schema.description.clone().unwrap()
     }

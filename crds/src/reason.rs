@@ -194,7 +194,7 @@ impl Reason {
                 "a zone would contain half of the primaries of a cache or more, or two nodes of one shard"
             }
             Self::ResizeBlocked => {
-                "a cache serves requests, but cannot change to the declared number of shards"
+                "a cache or a broker works, but cannot change to the declared number of shards or nodes"
             }
             Self::VolumeInUse => "a volume for one writer is in use by a pod of another workload",
             Self::VolumePending => "a volume cannot be created, bound or attached",

@@ -10,6 +10,8 @@ use crate::{duration, quantity};
 
 /// RFC 1035 label: Services.
 pub(crate) const LABEL: &str = "^[a-z]([-a-z0-9]*[a-z0-9])?$";
+/// Name of a queue that an application declares itself.
+pub(crate) const QUEUE: &str = "^[-a-zA-Z0-9._:/@+]+$";
 /// RFC 1123 label: namespaces.
 pub const NAMESPACE: &str = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
 /// RFC 1123 subdomain: Secrets, ConfigMaps, ServiceAccounts.
@@ -204,28 +206,50 @@ pub(crate) fn application() -> Value {
             "`cache` must be the name of a cache of this application",
         ),
         rule(
-            "workers",
-            "!has(self.workers) || self.workers.all(w, has(self.brokers) && self.brokers.exists(b, b.name == w.source.rabbitmq.broker && has(b.rabbitmq.queues) && b.rabbitmq.queues.exists(q, q.name == w.source.rabbitmq.queue)))".to_owned(),
-            "`source.rabbitmq` must name a broker of this application and a queue that is declared on it",
-        ),
-        rule(
-            "workers",
-            format!(
-                "!has(self.workers) || self.workers.all(w, {})",
-                has_named("services", "w.handler.http.service")
-            ),
-            "`handler.http.service` must be the name of a service of this application",
-        ),
-        rule(
             "jobs",
             format!("!has(self.jobs) || self.jobs.all(j, !has(j.uses) || j.uses.all(u, {usable}))"),
             "`uses[].name` must be the name of a database, a cache, a broker, an API or a service of this application",
         ),
     ]);
     if let Value::Array(rules) = &mut rules {
+        rules.extend(of_workers(&usable).map(|(text, message)| rule("workers", text, message)));
         rules.extend(object_names());
     }
     rules
+}
+
+/// CEL rules for the references of the workers of an application, with their messages. `usable` checks
+/// the entry `u` of `uses`.
+fn of_workers(usable: &str) -> [(String, &'static str); 4] {
+    let source = |engine: &str, is_of_engine: &str, list: &str, item: &str| {
+        let source = format!("w.source.{engine}");
+        let declares = format!(
+            "has(b.{engine}) && has(b.{engine}.{list}) && b.{engine}.{list}.exists(q, q.name == {source}.{item})"
+        );
+        format!(
+            "!has({source}) || (has(self.brokers) && self.brokers.exists(b, b.name == {source}.broker && (has(w.handler) ? {declares} : {is_of_engine})))"
+        )
+    };
+    let handler = has_named("services", "w.handler.http.service");
+    [
+        (
+            source("rabbitmq", "!has(b.kafka)", "queues", "queue"),
+            "`source.rabbitmq` must name a broker of this application and a queue that is declared on it",
+        ),
+        (
+            source("kafka", "has(b.kafka)", "topics", "topic"),
+            "`source.kafka` must name a Kafka of this application and a topic that is declared on it",
+        ),
+        (
+            format!("!has(w.handler) || ({handler})"),
+            "`handler.http.service` must be the name of a service of this application",
+        ),
+        (
+            format!("!has(w.uses) || w.uses.all(u, {usable})"),
+            "`uses[].name` must be the name of a database, a cache, a broker, an API or a service of this application",
+        ),
+    ]
+    .map(|(rule, message)| (format!("!has(self.workers) || self.workers.all(w, {rule})"), message))
 }
 
 /// CEL rules on an application: no two components need an object of the same kind and name.
@@ -417,6 +441,10 @@ pub fn pattern_meaning(pattern: &str) -> Option<&'static str> {
         }
         ADDRESS_RANGE => "an IP address, or a range of addresses such as 10.0.0.0/8",
         KEY_PREFIX => "letters, digits and the characters - _ . : /",
+        orlop_contract::kafka::NAME => {
+            "letters, digits and the characters - . _, not starting with - or ."
+        }
+        QUEUE => "letters, digits and the characters - . _ : / @ +",
         types::TYPE_NAME => "letters and digits, starting with an uppercase letter",
         types::NAME => "letters and digits, starting with a lowercase letter",
         types::COLUMN_NAME => "lowercase letters, digits and underscores, starting with a letter",

@@ -2,12 +2,14 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::CustomResource;
+use orlop_contract::kafka;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
     Duration,
-    pod::{PodExtensions, ProgramOptions, Resources},
+    app_service::{Use, UseTarget},
+    pod::{PodExtensions, ProgramOptions, Resources, SidecarProbes},
     release::{ReleaseRecord, WorkerRelease},
     rules,
 };
@@ -23,7 +25,7 @@ use crate::{
     status = "WorkerPoolStatus",
     category = "orlop",
     derive = "PartialEq",
-    doc = "Workers that take jobs from one queue. Their number can follow the length of the queue.",
+    doc = "Workers that take jobs from one queue or topic. Their number can follow the length of the queue.",
     scale(
         spec_replicas_path = ".spec.replicas",
         status_replicas_path = ".status.replicas",
@@ -43,16 +45,30 @@ use crate::{
     {
         "rule": "!has(self.prefetch) || self.prefetch >= (has(self.concurrency) ? self.concurrency : 4)",
         "message": "`prefetch` must be at least `concurrency` (default 4)"
+    },
+    {
+        "rule": "!has(self.prefetch) || (has(self.handler) && !has(self.source.kafka))",
+        "message": "`prefetch` must only be set with `handler` and `source.rabbitmq`"
+    },
+    {
+        "rule": "has(self.handler) || has(self.image)",
+        "message": "`handler` must be set, or `image` with a program that takes the jobs itself"
+    },
+    {
+        "rule": "!has(self.handler) || !(has(self.command) || has(self.args) || has(self.probes) || has(self.uses))",
+        "message": "`command`, `args`, `probes` and `uses` must not be set with `handler`"
     }
 ]))]
 pub struct WorkerPoolSpec {
-    /// Queue of the jobs.
+    /// Queue or topic of the jobs.
     pub source: Source,
 
-    /// Program that handles the jobs.
-    pub handler: Handler,
+    /// Service to which the workers send the jobs. Default: none, and `image` is your own consumer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub handler: Option<Handler>,
 
-    /// Number of jobs that each worker runs at the same time. Default: 4.
+    /// Number of jobs that each worker runs at the same time. For your own consumer it only tells
+    /// the scaler what the program does, and 1 is assumed without it. Default: 4.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 256))]
     pub concurrency: Option<i32>,
@@ -75,22 +91,46 @@ pub struct WorkerPoolSpec {
     pub scale: Option<Scale>,
 
     /// Time for which a worker that stops can finish its jobs. Unfinished jobs return to the queue.
-    /// Default: the `timeout` of the handler.
+    /// Default: the `timeout` of the handler, or 30s for your own consumer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-kubernetes-validations" = rules::duration_between("1s", "10m")))]
+    #[schemars(extend("x-kubernetes-validations" = rules::duration_between("1s", "1h")))]
     pub drain: Option<Duration>,
 
     /// Steps from one revision of the workers to the next. Default: the defaults of its settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub release: Option<WorkerRelease>,
 
-    /// Container image of the workers. Default: `orlop-worker`, which Orlop provides.
+    /// Container image of the workers. Without `handler` it is your own consumer, which connects to
+    /// the broker itself. Default: the worker runtime that Orlop provides.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512), regex(pattern = rules::IMAGE))]
     pub image: Option<String>,
 
-    /// CPU and memory of each worker. Default: requests of 10m CPU and 24Mi memory, and a limit of
-    /// 128Mi memory.
+    /// Command of your own consumer. Default: the entry point of the image.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 64), inner(length(max = 4096)))]
+    pub command: Vec<String>,
+
+    /// Arguments of the command. Default: those of the image, or none if `command` is set.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 256), inner(length(max = 4096)))]
+    pub args: Vec<String>,
+
+    /// Probes of your own consumer. Default: none, and it is ready when it has run for 5 seconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub probes: Option<SidecarProbes>,
+
+    /// Objects that your own consumer connects to beside its broker, as for an AppService. Default:
+    /// none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(
+        length(max = 32),
+        extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
+    )]
+    pub uses: Vec<Use>,
+
+    /// CPU and memory of each worker. Default: requests of 10m CPU and 24Mi memory and a limit of
+    /// 128Mi memory, or none for your own consumer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
 
@@ -107,12 +147,29 @@ impl WorkerPoolSpec {
 
     #[must_use]
     pub fn concurrency(&self) -> i32 {
-        self.concurrency.unwrap_or(Self::DEFAULT_CONCURRENCY)
+        let default = self
+            .handler
+            .as_ref()
+            .map_or(1, |_| Self::DEFAULT_CONCURRENCY);
+        self.concurrency.unwrap_or(default)
     }
 
     #[must_use]
     pub fn prefetch(&self) -> i32 {
         self.prefetch.unwrap_or_else(|| self.concurrency())
+    }
+
+    /// The objects to which the workers connect: the broker first, then the handler or `uses`.
+    pub fn targets(&self) -> impl Iterator<Item = UseTarget<'_>> {
+        let handler = self
+            .handler
+            .iter()
+            .map(|it| UseTarget::Service(&it.http.service));
+        let used = self.uses.iter().filter_map(Use::target);
+        [self.source.target()]
+            .into_iter()
+            .chain(handler)
+            .chain(used)
     }
 
     /// Fixed number of workers. `None` with `scale`.
@@ -126,16 +183,74 @@ impl WorkerPoolSpec {
 
     #[must_use]
     pub fn drain(&self) -> Duration {
-        self.drain.unwrap_or_else(|| self.handler.http.timeout())
+        let timeout = || Some(self.handler.as_ref()?.http.timeout());
+        let drain = self.drain.or_else(timeout);
+        drain.unwrap_or(HttpHandler::DEFAULT_TIMEOUT)
     }
 }
 
-/// Queue of the jobs.
+/// Queue or topic of the jobs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = [{
+    "rule": "has(self.rabbitmq) != has(self.kafka)",
+    "message": "exactly one of `rabbitmq`, `kafka` must be set"
+}]))]
 pub struct Source {
-    /// Queue of a RabbitMQ broker.
-    pub rabbitmq: RabbitMqSource,
+    /// Queue of a RabbitMQ broker. Exactly one of `rabbitmq` and `kafka` must be set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rabbitmq: Option<RabbitMqSource>,
+    /// Topic of a Kafka broker. Exactly one of `rabbitmq` and `kafka` must be set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kafka: Option<KafkaSource>,
+}
+
+impl Source {
+    /// Name of the broker. Empty without an engine, which the schema rejects.
+    #[must_use]
+    pub fn broker(&self) -> &str {
+        self.names().0
+    }
+
+    /// Name of the queue or of the topic.
+    #[must_use]
+    pub fn queue(&self) -> &str {
+        self.names().1
+    }
+
+    /// The broker with its engine.
+    #[must_use]
+    pub fn target(&self) -> UseTarget<'_> {
+        match self.kafka {
+            Some(_) => UseTarget::Kafka(self.broker()),
+            None => UseTarget::Broker(self.broker()),
+        }
+    }
+
+    fn names(&self) -> (&str, &str) {
+        match (&self.rabbitmq, &self.kafka) {
+            (Some(source), _) => (&source.broker, &source.queue),
+            (None, Some(source)) => (&source.broker, &source.topic),
+            (None, None) => ("", ""),
+        }
+    }
+}
+
+/// Topic of a Kafka broker.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct KafkaSource {
+    /// Name of the BrokerTier. In an AppPlatform, name of the component.
+    #[schemars(length(min = 1, max = 52), regex(pattern = rules::LABEL))]
+    pub broker: String,
+    /// Name of a topic of this broker. With `handler` it must be declared there.
+    #[schemars(length(min = 1, max = kafka::NAME_CHARS_MAX), regex(pattern = kafka::NAME))]
+    pub topic: String,
+    /// Consumer group, in which Kafka stores the progress. A new group starts at the oldest record.
+    /// Default: the name of the WorkerPool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = kafka::NAME_CHARS_MAX), regex(pattern = kafka::NAME))]
+    pub group: Option<String>,
 }
 
 /// Queue of a RabbitMQ broker.
@@ -145,8 +260,9 @@ pub struct RabbitMqSource {
     /// Name of the BrokerTier. In an AppPlatform, name of the component.
     #[schemars(length(min = 1, max = 52), regex(pattern = rules::LABEL))]
     pub broker: String,
-    /// Name of a queue of this broker.
-    #[schemars(length(min = 1, max = 40), regex(pattern = rules::LABEL))]
+    /// Name of a queue of this broker. With `handler` it must be declared there. Your own consumer
+    /// can also declare it itself.
+    #[schemars(length(min = 1, max = 255), regex(pattern = rules::QUEUE))]
     pub queue: String,
 }
 
@@ -205,7 +321,8 @@ pub struct Scale {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::duration_between("1s", "24h")))]
     pub drain_within: Option<Duration>,
-    /// Duration of one job, until the workers have measured it. Default: 1s.
+    /// Duration of one job, until the workers have measured it. Your own consumer is not measured.
+    /// Default: 1s.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::duration_between("1ms", "10m")))]
     pub expected_service_time: Option<Duration>,
@@ -332,14 +449,17 @@ pub struct EffectivePool {
     pub image: String,
     /// Number of jobs that each worker runs at the same time.
     pub concurrency: i32,
-    /// Number of unfinished jobs that each worker takes from the queue.
-    pub prefetch: i32,
+    /// Number of unfinished jobs that each worker takes from the queue. Absent for Kafka and for your
+    /// own consumer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub prefetch: Option<i32>,
     /// Minimum number of workers.
     pub min: i32,
-    /// Maximum number of workers.
+    /// Maximum number of workers. For Kafka it is at most the number of partitions.
     pub max: i32,
-    /// Time limit of one attempt.
-    pub timeout: Duration,
+    /// Time limit of one attempt. Absent for your own consumer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timeout: Option<Duration>,
     /// Time for which a worker that stops can finish its jobs.
     pub drain: Duration,
     /// Volume that only one node can mount. A release stops the previous revision before it starts

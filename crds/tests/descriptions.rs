@@ -9,7 +9,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
 use orlop_crds::{
     AppPlatformSpec,
     app_platform::{ConcurrencyPolicy, JobComponent},
-    broker_tier::{DeadLetter, RabbitMq, Retry},
+    broker_tier::{DeadLetter, Kafka, RabbitMq, Retry, Topic},
     cache_tier::Valkey,
     database_tier::{Backups, Pooler, Postgres, PostgresVersion, RestoreDrill, S3Store},
     edge::{Edge, Route},
@@ -111,6 +111,12 @@ fn descriptions_name_the_defaults_of_the_code() {
     broker("queues[].retry.backoff", &Retry::DEFAULT_BACKOFF);
     broker("queues[].retry.maxBackoff", &Retry::DEFAULT_MAX_BACKOFF);
     broker("queues[].deadLetter.keep", &DeadLetter::DEFAULT_KEEP);
+
+    let kafka = default_below(&texts, "BrokerTier.spec.kafka");
+    kafka("nodes", &Kafka::DEFAULT_NODES);
+    kafka("storage", &Kafka::DEFAULT_STORAGE);
+    kafka("topics[].partitions", &Topic::DEFAULT_PARTITIONS);
+    kafka("topics[].retention", &Topic::DEFAULT_RETENTION);
 
     let cache = default_below(&texts, "CacheTier.spec.valkey");
     cache("shards", &Valkey::DEFAULT_SHARDS);

@@ -191,9 +191,7 @@ spec:
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                       type: string
                     env:
-                      description: |-
-                        Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
-                        ConfigMap is released as a new revision. Default: none. Fields: see `appplatforms.spec.services.env`.
+                      description: See `appplatforms.spec.services.env`.
                       items:
                         properties:
                           configMapKeyRef:
@@ -278,16 +276,12 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     envFrom:
-                      description: |-
-                        Secrets and ConfigMaps whose keys become environment variables. Later entries override
-                        earlier ones. Default: none.
+                      description: See `appplatforms.spec.services.envFrom`.
                       items:
                         properties:
                           configMapRef:
-                            description: ConfigMap in the same namespace.
                             properties:
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -296,18 +290,13 @@ spec:
                             - name
                             type: object
                           prefix:
-                            description: "Text before the name of each variable. Default: none."
                             maxLength: 64
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           secretRef:
-                            description: >-
-                              Secret in the same namespace. Exactly one of `secretRef` and `configMapRef`
-                              must be set.
                             properties:
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -616,9 +605,7 @@ spec:
                           self.all(key, key.size() <= 317 &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     release:
-                      description: |-
-                        Steps of a release, from the start of a new revision to the end of the previous one.
-                        Default: the defaults of its settings. Fields: see `appplatforms.spec.services.release`.
+                      description: See `appplatforms.spec.services.release`.
                       properties:
                         checks:
                           items:
@@ -1060,26 +1047,19 @@ spec:
                       - message: "`path` must be unique among the routes of the component with the same `host`"
                         rule: "self.all(r, self.exists_one(q, q.path == r.path && (has(q.host) ? q.host : '') == (has(r.host) ? r.host : '')))"
                     scale:
-                      description: |-
-                        Scales the number of replicas by their CPU usage. Requires metrics-server in the cluster and
-                        `resources.requests.cpu`. Default: a fixed number of `replicas`.
+                      description: See `appplatforms.spec.services.scale`.
                       properties:
                         cpuPercent:
-                          description: |-
-                            Desired average CPU usage, in percent of `resources.requests.cpu`. A higher usage adds
-                            replicas, a lower one removes them. Default: 80.
                           format: int32
                           maximum: 1000.0
                           minimum: 1.0
                           type: integer
                         max:
-                          description: Maximum number of replicas.
                           format: int32
                           maximum: 1000.0
                           minimum: 1.0
                           type: integer
                         min:
-                          description: "Minimum number of replicas. Default: 1."
                           format: int32
                           maximum: 1000.0
                           minimum: 1.0
@@ -1097,37 +1077,32 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       type: string
                     tolerations:
-                      description: "Tolerated taints. Default: none."
+                      description: See `appplatforms.spec.services.tolerations`.
                       items:
                         properties:
                           effect:
-                            description: "Effect of the taint. Default: all."
                             enum:
                             - NoSchedule
                             - PreferNoSchedule
                             - NoExecute
                             type: string
                           key:
-                            description: "Key of the taint. Default: all."
                             maxLength: 317
                             minLength: 1
                             pattern: >-
                               ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             type: string
                           operator:
-                            description: "`Exists` matches any value. Default: `Equal`."
                             enum:
                             - Exists
                             - Equal
                             type: string
                           tolerationSeconds:
-                            description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                             format: int64
                             maximum: 86400.0
                             minimum: 0.0
                             type: integer
                           value:
-                            description: "Value of the taint. Default: empty."
                             maxLength: 63
                             pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                             type: string
@@ -1281,14 +1256,28 @@ spec:
                                       minLength: 1
                                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                                       type: string
+                                    priority:
+                                      description: "Priority in the `queue`. Jobs with a higher number start first. Default: 4."
+                                      format: int32
+                                      maximum: 31.0
+                                      minimum: 0.0
+                                      type: integer
                                     queue:
-                                      description: Name of a queue of this broker.
+                                      description: >-
+                                        Name of a queue of a RabbitMQ broker. Exactly one of `queue` and `topic` must
+                                        be set.
                                       maxLength: 40
                                       minLength: 1
                                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                                       type: string
-                                  required:
-                                  - queue
+                                    topic:
+                                      description: |-
+                                        Name of a topic of a Kafka broker. The key of each record is the id of the object. Exactly one
+                                        of `queue` and `topic` must be set.
+                                      maxLength: 200
+                                      minLength: 1
+                                      pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9._]*$
+                                      type: string
                                   type: object
                                 when:
                                   description: Change that publishes the job.
@@ -1599,6 +1588,23 @@ spec:
                       - Keep
                       - Delete
                       type: string
+                    external:
+                      description: |-
+                        A broker that runs elsewhere. It is a Kafka if `kafka` is set, and otherwise a RabbitMQ. The
+                        declared queues or topics are created on it. Default: Orlop runs the broker.
+                      properties:
+                        secretName:
+                          description: |-
+                            Secret with its address and credentials. RabbitMQ needs `uri` and `management-uri`. Kafka
+                            needs `bootstrap-servers` and `security-protocol`, and for SASL `sasl-mechanism`, `username`
+                            and `password`. `ca.crt` contains the certificate of a private authority.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
+                      required:
+                      - secretName
+                      type: object
                     imagePullSecrets:
                       description: "Secrets for private registries. Default: none."
                       items:
@@ -1617,6 +1623,167 @@ spec:
                       x-kubernetes-list-map-keys:
                       - name
                       x-kubernetes-list-type: map
+                    kafka:
+                      description: Kafka with its topics. One of `rabbitmq`, `kafka` and `external` must be set.
+                      properties:
+                        image:
+                          description: |-
+                            Container image that is compatible with `apache/kafka`, version 4.0 or newer. Default: the
+                            image that Orlop provides.
+                          maxLength: 512
+                          minLength: 1
+                          pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
+                          type: string
+                        nodes:
+                          description: |-
+                            Number of nodes: 1 or 3. Three survive the loss of one zone. It cannot change later.
+                            Default: 1.
+                          format: int32
+                          maximum: 3.0
+                          minimum: 1.0
+                          type: integer
+                          x-kubernetes-validations:
+                          - message: must be 1 or 3, because Kafka needs a majority of the nodes
+                            rule: self % 2 == 1
+                        resources:
+                          description: |-
+                            CPU and memory of each node. Half of the memory is for the heap of Java. Default: requests
+                            of 100m CPU and 1Gi memory, and a limit of 1Gi memory. Fields: see `appplatforms.spec.services.initContainers.resources`.
+                          properties:
+                            limits:
+                              properties:
+                                cpu:
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  x-kubernetes-int-or-string: true
+                                memory:
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  x-kubernetes-int-or-string: true
+                              type: object
+                            requests:
+                              properties:
+                                cpu:
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  x-kubernetes-int-or-string: true
+                                memory:
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  x-kubernetes-int-or-string: true
+                              type: object
+                          type: object
+                          x-kubernetes-validations:
+                          - message: "`requests.cpu` must be less than or equal to `limits.cpu`"
+                            rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
+                          - message: "`requests.memory` must be less than or equal to `limits.memory`"
+                            rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                        storage:
+                          description: |-
+                            Size of the volume of each node, which has a copy of all topics. It can grow if the storage
+                            class allows it. Default: 4Gi.
+                          maxLength: 20
+                          minimum: 0.0
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          x-kubernetes-int-or-string: true
+                          x-kubernetes-validations:
+                          - message: must be at least 512Mi and at most 16Ti
+                            rule: >-
+                              quantity(string(self)).compareTo(quantity('512Mi')) >= 0 &&
+                              quantity(string(self)).compareTo(quantity('16Ti')) <= 0
+                        storageClassName:
+                          description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
+                        topics:
+                          description: |-
+                            Topics of the broker. A topic that is removed from this list stays with its records.
+                            Default: none.
+                          items:
+                            description: >-
+                              Log of records. Records with the same key are in the same partition, and keep
+                              their order.
+                            properties:
+                              deadLetter:
+                                description: "Jobs that failed in all attempts. Default: the defaults of its settings."
+                                properties:
+                                  keep:
+                                    description: "Time after which a dead letter is deleted. Default: 336h."
+                                    maxLength: 32
+                                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: must be at least 1m and at most 1176h
+                                      rule: duration(self) >= duration('1m') && duration(self) <= duration('1176h')
+                                type: object
+                              name:
+                                description: Name of the topic. The topic `<name>.dead` belongs to it.
+                                maxLength: 200
+                                minLength: 1
+                                pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9._]*$
+                                type: string
+                              partitions:
+                                description: |-
+                                  Number of partitions, which is the largest number of jobs that run at the same time. It can
+                                  only grow, and keys then move to other partitions. Default: 6.
+                                format: int32
+                                maximum: 1000.0
+                                minimum: 1.0
+                                type: integer
+                              retention:
+                                description: "Time after which a record is deleted, also if nobody has read it. Default: 168h."
+                                maxLength: 32
+                                pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                                type: string
+                                x-kubernetes-validations:
+                                - message: must be at least 1m and at most 87600h
+                                  rule: duration(self) >= duration('1m') && duration(self) <= duration('87600h')
+                              retry:
+                                description: |-
+                                  Further attempts at failed jobs. Later records of the partition wait meanwhile. Default: the
+                                  defaults of its settings.
+                                properties:
+                                  attempts:
+                                    description: "Number of attempts at a job, including the first one. Default: 5."
+                                    format: int32
+                                    maximum: 20.0
+                                    minimum: 1.0
+                                    type: integer
+                                  backoff:
+                                    description: "Delay before the second attempt. It doubles with each further attempt. Default: 2s."
+                                    maxLength: 32
+                                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: must be at least 100ms and at most 24h
+                                      rule: duration(self) >= duration('100ms') && duration(self) <= duration('24h')
+                                  maxBackoff:
+                                    description: "Longest delay between two attempts. Default: 5m."
+                                    maxLength: 32
+                                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: must be at least 100ms and at most 24h
+                                      rule: duration(self) >= duration('100ms') && duration(self) <= duration('24h')
+                                type: object
+                                x-kubernetes-validations:
+                                - message: "`backoff` (default 2s) must be less than or equal to `maxBackoff` (default 5m)"
+                                  rule: "duration(has(self.backoff) ? self.backoff : '2s') <= duration(has(self.maxBackoff) ? self.maxBackoff : '5m')"
+                            required:
+                            - name
+                            type: object
+                          maxItems: 64
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - name
+                          x-kubernetes-list-type: map
+                      type: object
                     name:
                       description: |-
                         Name of the component, unique in the application. Its BrokerTier has the name
@@ -1643,7 +1810,9 @@ spec:
                           self.all(key, key.size() <= 317 &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     rabbitmq:
-                      description: RabbitMQ with quorum queues.
+                      description: >-
+                        RabbitMQ with quorum queues. One of `rabbitmq`, `kafka` and `external` must be
+                        set.
                       properties:
                         image:
                           description: |-
@@ -1654,11 +1823,16 @@ spec:
                           pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                           type: string
                         nodes:
-                          description: "Number of nodes. Only 1 is supported. Default: 1."
+                          description: |-
+                            Number of nodes: 1, 3 or 5. Three survive the loss of one zone. It can change in both
+                            directions while the broker runs. Default: 1.
                           format: int32
-                          maximum: 1.0
+                          maximum: 5.0
                           minimum: 1.0
                           type: integer
+                          x-kubernetes-validations:
+                          - message: must be 1, 3 or 5, because a queue needs a majority of the nodes
+                            rule: self % 2 == 1
                         queues:
                           description: |-
                             Queues of the broker. A queue that is removed from this list stays with its messages.
@@ -1669,10 +1843,9 @@ spec:
                               letters.
                             properties:
                               deadLetter:
-                                description: "Jobs that failed in all attempts. Default: the defaults of its settings."
+                                description: See `appplatforms.spec.brokers.kafka.topics.deadLetter`.
                                 properties:
                                   keep:
-                                    description: "Time after which a dead letter is deleted. Default: 336h."
                                     maxLength: 32
                                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                     type: string
@@ -1687,16 +1860,14 @@ spec:
                                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                                 type: string
                               retry:
-                                description: "Further attempts at failed jobs. Default: the defaults of its settings."
+                                description: "Further attempts at failed jobs. Default: the defaults of its settings. Fields: see `appplatforms.spec.brokers.kafka.topics.retry`."
                                 properties:
                                   attempts:
-                                    description: "Number of attempts at a job, including the first one. Default: 5."
                                     format: int32
                                     maximum: 20.0
                                     minimum: 1.0
                                     type: integer
                                   backoff:
-                                    description: "Delay before the second attempt. It doubles with each further attempt. Default: 2s."
                                     maxLength: 32
                                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                     type: string
@@ -1704,7 +1875,6 @@ spec:
                                     - message: must be at least 100ms and at most 24h
                                       rule: duration(self) >= duration('100ms') && duration(self) <= duration('24h')
                                   maxBackoff:
-                                    description: "Longest delay between two attempts. Default: 5m."
                                     maxLength: 32
                                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                     type: string
@@ -1779,37 +1949,32 @@ spec:
                           type: string
                       type: object
                     tolerations:
-                      description: "Tolerated taints. Default: none."
+                      description: See `appplatforms.spec.services.tolerations`.
                       items:
                         properties:
                           effect:
-                            description: "Effect of the taint. Default: all."
                             enum:
                             - NoSchedule
                             - PreferNoSchedule
                             - NoExecute
                             type: string
                           key:
-                            description: "Key of the taint. Default: all."
                             maxLength: 317
                             minLength: 1
                             pattern: >-
                               ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             type: string
                           operator:
-                            description: "`Exists` matches any value. Default: `Equal`."
                             enum:
                             - Exists
                             - Equal
                             type: string
                           tolerationSeconds:
-                            description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                             format: int64
                             maximum: 86400.0
                             minimum: 0.0
                             type: integer
                           value:
-                            description: "Value of the taint. Default: empty."
                             maxLength: 63
                             pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                             type: string
@@ -1826,8 +1991,14 @@ spec:
                       x-kubernetes-list-type: atomic
                   required:
                   - name
-                  - rabbitmq
                   type: object
+                  x-kubernetes-validations:
+                  - message: >-
+                      one of `rabbitmq`, `kafka`, `external` must be set, and not both `rabbitmq` and
+                      `kafka`
+                    rule: "has(self.rabbitmq) ? !has(self.kafka) : has(self.kafka) || has(self.external)"
+                  - message: with `external`, `rabbitmq` may only have `queues`, and `kafka` only `topics`
+                    rule: "!has(self.external) || !(has(self.rabbitmq) && (has(self.rabbitmq.image) || has(self.rabbitmq.nodes) || has(self.rabbitmq.storage) || has(self.rabbitmq.storageClassName) || has(self.rabbitmq.resources)) || has(self.kafka) && (has(self.kafka.image) || has(self.kafka.nodes) || has(self.kafka.storage) || has(self.kafka.storageClassName) || has(self.kafka.resources)))"
                 maxItems: 8
                 type: array
                 x-kubernetes-list-map-keys:
@@ -2027,37 +2198,32 @@ spec:
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                       type: object
                     tolerations:
-                      description: "Tolerated taints. Default: none."
+                      description: See `appplatforms.spec.services.tolerations`.
                       items:
                         properties:
                           effect:
-                            description: "Effect of the taint. Default: all."
                             enum:
                             - NoSchedule
                             - PreferNoSchedule
                             - NoExecute
                             type: string
                           key:
-                            description: "Key of the taint. Default: all."
                             maxLength: 317
                             minLength: 1
                             pattern: >-
                               ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             type: string
                           operator:
-                            description: "`Exists` matches any value. Default: `Equal`."
                             enum:
                             - Exists
                             - Equal
                             type: string
                           tolerationSeconds:
-                            description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                             format: int64
                             maximum: 86400.0
                             minimum: 0.0
                             type: integer
                           value:
-                            description: "Value of the taint. Default: empty."
                             maxLength: 63
                             pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                             type: string
@@ -2545,37 +2711,32 @@ spec:
                       - message: "`version` of an existing database cannot be changed; create another database"
                         rule: "(has(self.version) ? self.version : '17') == (has(oldSelf.version) ? oldSelf.version : '17')"
                     tolerations:
-                      description: "Tolerated taints. Default: none."
+                      description: See `appplatforms.spec.services.tolerations`.
                       items:
                         properties:
                           effect:
-                            description: "Effect of the taint. Default: all."
                             enum:
                             - NoSchedule
                             - PreferNoSchedule
                             - NoExecute
                             type: string
                           key:
-                            description: "Key of the taint. Default: all."
                             maxLength: 317
                             minLength: 1
                             pattern: >-
                               ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             type: string
                           operator:
-                            description: "`Exists` matches any value. Default: `Equal`."
                             enum:
                             - Exists
                             - Equal
                             type: string
                           tolerationSeconds:
-                            description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                             format: int64
                             maximum: 86400.0
                             minimum: 0.0
                             type: integer
                           value:
-                            description: "Value of the taint. Default: empty."
                             maxLength: 63
                             pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                             type: string
@@ -2800,37 +2961,32 @@ spec:
                     - secretName
                     x-kubernetes-list-type: map
                   tolerations:
-                    description: "Tolerated taints. Default: none."
+                    description: See `appplatforms.spec.services.tolerations`.
                     items:
                       properties:
                         effect:
-                          description: "Effect of the taint. Default: all."
                           enum:
                           - NoSchedule
                           - PreferNoSchedule
                           - NoExecute
                           type: string
                         key:
-                          description: "Key of the taint. Default: all."
                           maxLength: 317
                           minLength: 1
                           pattern: >-
                             ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                           type: string
                         operator:
-                          description: "`Exists` matches any value. Default: `Equal`."
                           enum:
                           - Exists
                           - Equal
                           type: string
                         tolerationSeconds:
-                          description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                           format: int64
                           maximum: 86400.0
                           minimum: 0.0
                           type: integer
                         value:
-                          description: "Value of the taint. Default: empty."
                           maxLength: 63
                           pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                           type: string
@@ -2898,9 +3054,7 @@ spec:
                       - Replace
                       type: string
                     env:
-                      description: |-
-                        Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
-                        ConfigMap is released as a new revision. Default: none. Fields: see `appplatforms.spec.services.env`.
+                      description: See `appplatforms.spec.services.env`.
                       items:
                         properties:
                           configMapKeyRef:
@@ -2985,16 +3139,12 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     envFrom:
-                      description: |-
-                        Secrets and ConfigMaps whose keys become environment variables. Later entries override
-                        earlier ones. Default: none.
+                      description: See `appplatforms.spec.services.envFrom`.
                       items:
                         properties:
                           configMapRef:
-                            description: ConfigMap in the same namespace.
                             properties:
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3003,18 +3153,13 @@ spec:
                             - name
                             type: object
                           prefix:
-                            description: "Text before the name of each variable. Default: none."
                             maxLength: 64
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           secretRef:
-                            description: >-
-                              Secret in the same namespace. Exactly one of `secretRef` and `configMapRef`
-                              must be set.
                             properties:
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3062,9 +3207,7 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     initContainers:
-                      description: |-
-                        Containers that must succeed one after another before the main container starts. They have
-                        the variables and files of `uses`. Default: none. Fields: see `appplatforms.spec.services.initContainers`.
+                      description: See `appplatforms.spec.services.initContainers`.
                       items:
                         properties:
                           args:
@@ -3307,9 +3450,7 @@ spec:
                       minimum: 0.0
                       type: integer
                     runAsUser:
-                      description: |-
-                        Numeric user of the main container. Default: the user of the image, or 1000 if the image has
-                        the name of a user instead of a number.
+                      description: See `appplatforms.spec.services.runAsUser`.
                       format: int64
                       maximum: 2147483647.0
                       minimum: 1.0
@@ -3332,9 +3473,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       type: string
                     sidecars:
-                      description: |-
-                        Containers that run beside the main container. They start before the init containers, and
-                        have the variables and files of `uses`. Default: none. Fields: see `appplatforms.spec.services.sidecars`.
+                      description: See `appplatforms.spec.services.sidecars`.
                       items:
                         properties:
                           args:
@@ -3735,37 +3874,32 @@ spec:
                       - message: must be at least 1s and at most 168h
                         rule: duration(self) >= duration('1s') && duration(self) <= duration('168h')
                     tolerations:
-                      description: "Tolerated taints. Default: none."
+                      description: See `appplatforms.spec.services.tolerations`.
                       items:
                         properties:
                           effect:
-                            description: "Effect of the taint. Default: all."
                             enum:
                             - NoSchedule
                             - PreferNoSchedule
                             - NoExecute
                             type: string
                           key:
-                            description: "Key of the taint. Default: all."
                             maxLength: 317
                             minLength: 1
                             pattern: >-
                               ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             type: string
                           operator:
-                            description: "`Exists` matches any value. Default: `Equal`."
                             enum:
                             - Exists
                             - Equal
                             type: string
                           tolerationSeconds:
-                            description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                             format: int64
                             maximum: 86400.0
                             minimum: 0.0
                             type: integer
                           value:
-                            description: "Value of the taint. Default: empty."
                             maxLength: 63
                             pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                             type: string
@@ -3802,7 +3936,7 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     volumes:
-                      description: "Files from ConfigMaps and Secrets, scratch space and persistent volumes. Default: none. Fields: see `appplatforms.spec.services.volumes`."
+                      description: See `appplatforms.spec.services.volumes`.
                       items:
                         description: |-
                           Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim` and
@@ -3943,9 +4077,7 @@ spec:
                   gets no `preview` and no `keepOld`. Default: the defaults of its settings.
                 properties:
                   deadline:
-                    description: |-
-                      Time limit of each step, except the migration and the wait for a promotion. After it, the
-                      new revision is held back and the previous one stays in use. Default: 10m.
+                    description: See `appplatforms.spec.services.release.deadline`.
                     maxLength: 32
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
@@ -3953,10 +4085,7 @@ spec:
                     - message: must be at least 1s and at most 24h
                       rule: duration(self) >= duration('1s') && duration(self) <= duration('24h')
                   drain:
-                    description: |-
-                      Time for which the previous revision finishes its requests after the switch. Connections
-                      that clients keep open are closed up to 5s earlier, or some seconds later if pods start
-                      slowly. Default: 20s.
+                    description: See `appplatforms.spec.services.release.drain`.
                     maxLength: 32
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
@@ -3967,9 +4096,7 @@ spec:
                     minimum: 1.0
                     type: integer
                   keepOld:
-                    description: |-
-                      Time for which the previous revision keeps running after the drain, so that `undo` does not
-                      have to start it. A revision with a volume for one writer is not kept. Default: 1m.
+                    description: See `appplatforms.spec.services.release.keepOld`.
                     maxLength: 32
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
@@ -3977,9 +4104,7 @@ spec:
                     - message: must be at least 0s and at most 24h
                       rule: duration(self) >= duration('0s') && duration(self) <= duration('24h')
                   preview:
-                    description: |-
-                      Access to the new revision before it is promoted. Not allowed with a volume for one writer.
-                      Default: all replicas, without access through the edge. Fields: see `appplatforms.spec.services.release.preview`.
+                    description: See `appplatforms.spec.services.release.preview`.
                     properties:
                       header:
                         properties:
@@ -4012,12 +4137,9 @@ spec:
                     - message: "`header` must not be set with `path`"
                       rule: "!has(self.header) || !has(self.path)"
                   promote:
-                    description: "Condition for the switch to a new revision that is ready. Default: `{mode: Automatic}`."
+                    description: See `appplatforms.spec.services.release.promote`.
                     properties:
                       after:
-                        description: |-
-                          Time for which a revision that is ready and checked waits before its automatic promotion.
-                          Default: 0s.
                         maxLength: 32
                         pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                         type: string
@@ -4025,9 +4147,6 @@ spec:
                         - message: must be at least 0s and at most 24h
                           rule: duration(self) >= duration('0s') && duration(self) <= duration('24h')
                       mode:
-                        description: |-
-                          `Automatic`: the release continues by itself. `Manual`: it waits until a user promotes it.
-                          Default: `Automatic`.
                         enum:
                         - Automatic
                         - Manual
@@ -5672,7 +5791,7 @@ spec:
                                   rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                             type: object
                           resources:
-                            description: "CPU and memory. Default: none. Fields: see `appplatforms.spec.services.initContainers.resources`."
+                            description: See `appplatforms.spec.services.initContainers.resources`.
                             properties:
                               limits:
                                 properties:
@@ -5895,19 +6014,16 @@ spec:
                                 x-kubernetes-int-or-string: true
                             type: object
                           secret:
-                            description: Secret with the files. A change is released as a new revision.
+                            description: "Secret with the files. A change is released as a new revision. Fields: see `appplatforms.spec.services.volumes.configMap`."
                             properties:
                               executable:
-                                description: "Whether the files can be run as programs. Default: false."
                                 type: boolean
                               key:
-                                description: "Key whose value is mounted as a single file. Default: all keys, as a directory."
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 type: string
                               name:
-                                description: Name of the ConfigMap or Secret.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -5952,8 +6068,24 @@ spec:
                     Workers of the application. Their broker and the service of their handler are
                     components.
                   properties:
+                    args:
+                      description: "Arguments of the command. Default: those of the image, or none if `command` is set."
+                      items:
+                        maxLength: 4096
+                        type: string
+                      maxItems: 256
+                      type: array
+                    command:
+                      description: "Command of your own consumer. Default: the entry point of the image."
+                      items:
+                        maxLength: 4096
+                        type: string
+                      maxItems: 64
+                      type: array
                     concurrency:
-                      description: "Number of jobs that each worker runs at the same time. Default: 4."
+                      description: |-
+                        Number of jobs that each worker runs at the same time. For your own consumer it only tells
+                        the scaler what the program does, and 1 is assumed without it. Default: 4.
                       format: int32
                       maximum: 256.0
                       minimum: 1.0
@@ -5961,17 +6093,15 @@ spec:
                     drain:
                       description: |-
                         Time for which a worker that stops can finish its jobs. Unfinished jobs return to the queue.
-                        Default: the `timeout` of the handler.
+                        Default: the `timeout` of the handler, or 30s for your own consumer.
                       maxLength: 32
                       pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                       type: string
                       x-kubernetes-validations:
-                      - message: must be at least 1s and at most 10m
-                        rule: duration(self) >= duration('1s') && duration(self) <= duration('10m')
+                      - message: must be at least 1s and at most 1h
+                        rule: duration(self) >= duration('1s') && duration(self) <= duration('1h')
                     env:
-                      description: |-
-                        Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
-                        ConfigMap is released as a new revision. Default: none. Fields: see `appplatforms.spec.services.env`.
+                      description: See `appplatforms.spec.services.env`.
                       items:
                         properties:
                           configMapKeyRef:
@@ -6056,16 +6186,12 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     envFrom:
-                      description: |-
-                        Secrets and ConfigMaps whose keys become environment variables. Later entries override
-                        earlier ones. Default: none.
+                      description: See `appplatforms.spec.services.envFrom`.
                       items:
                         properties:
                           configMapRef:
-                            description: ConfigMap in the same namespace.
                             properties:
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -6074,18 +6200,13 @@ spec:
                             - name
                             type: object
                           prefix:
-                            description: "Text before the name of each variable. Default: none."
                             maxLength: 64
                             minLength: 1
                             pattern: ^(\.[-_a-zA-Z0-9]|[-_a-zA-Z])[-._a-zA-Z0-9]*$
                             type: string
                           secretRef:
-                            description: >-
-                              Secret in the same namespace. Exactly one of `secretRef` and `configMapRef`
-                              must be set.
                             properties:
                               name:
-                                description: Name of the object.
                                 maxLength: 253
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -6101,7 +6222,7 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     handler:
-                      description: Program that handles the jobs.
+                      description: "Service to which the workers send the jobs. Default: none, and `image` is your own consumer."
                       properties:
                         http:
                           description: |-
@@ -6138,7 +6259,9 @@ spec:
                       - http
                       type: object
                     image:
-                      description: "Container image of the workers. Default: `orlop-worker`, which Orlop provides."
+                      description: |-
+                        Container image of the workers. Without `handler` it is your own consumer, which connects to
+                        the broker itself. Default: the worker runtime that Orlop provides.
                       maxLength: 512
                       minLength: 1
                       pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
@@ -6162,9 +6285,7 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     initContainers:
-                      description: |-
-                        Containers that must succeed one after another before the main container starts. They have
-                        the variables and files of `uses`. Default: none. Fields: see `appplatforms.spec.services.initContainers`.
+                      description: See `appplatforms.spec.services.initContainers`.
                       items:
                         properties:
                           args:
@@ -6372,6 +6493,202 @@ spec:
                       maximum: 1024.0
                       minimum: 1.0
                       type: integer
+                    probes:
+                      description: "Probes of your own consumer. Default: none, and it is ready when it has run for 5 seconds. Fields: see `appplatforms.spec.services.sidecars.probes`."
+                      properties:
+                        liveness:
+                          properties:
+                            exec:
+                              properties:
+                                command:
+                                  items:
+                                    maxLength: 4096
+                                    type: string
+                                  maxItems: 64
+                                  minItems: 1
+                                  type: array
+                              required:
+                              - command
+                              type: object
+                            failureThreshold:
+                              format: int32
+                              maximum: 1000.0
+                              minimum: 1.0
+                              type: integer
+                            httpGet:
+                              properties:
+                                path:
+                                  maxLength: 256
+                                  minLength: 1
+                                  pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                  type: string
+                                port:
+                                  format: int32
+                                  maximum: 65535.0
+                                  minimum: 1.0
+                                  type: integer
+                              required:
+                              - path
+                              - port
+                              type: object
+                            initialDelaySeconds:
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 0.0
+                              type: integer
+                            periodSeconds:
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 1.0
+                              type: integer
+                            tcpSocket:
+                              properties:
+                                port:
+                                  format: int32
+                                  maximum: 65535.0
+                                  minimum: 1.0
+                                  type: integer
+                              required:
+                              - port
+                              type: object
+                            timeoutSeconds:
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 1.0
+                              type: integer
+                          type: object
+                          x-kubernetes-validations:
+                          - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                            rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                        readiness:
+                          properties:
+                            exec:
+                              properties:
+                                command:
+                                  items:
+                                    maxLength: 4096
+                                    type: string
+                                  maxItems: 64
+                                  minItems: 1
+                                  type: array
+                              required:
+                              - command
+                              type: object
+                            failureThreshold:
+                              format: int32
+                              maximum: 1000.0
+                              minimum: 1.0
+                              type: integer
+                            httpGet:
+                              properties:
+                                path:
+                                  maxLength: 256
+                                  minLength: 1
+                                  pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                  type: string
+                                port:
+                                  format: int32
+                                  maximum: 65535.0
+                                  minimum: 1.0
+                                  type: integer
+                              required:
+                              - path
+                              - port
+                              type: object
+                            initialDelaySeconds:
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 0.0
+                              type: integer
+                            periodSeconds:
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 1.0
+                              type: integer
+                            tcpSocket:
+                              properties:
+                                port:
+                                  format: int32
+                                  maximum: 65535.0
+                                  minimum: 1.0
+                                  type: integer
+                              required:
+                              - port
+                              type: object
+                            timeoutSeconds:
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 1.0
+                              type: integer
+                          type: object
+                          x-kubernetes-validations:
+                          - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                            rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                        startup:
+                          properties:
+                            exec:
+                              properties:
+                                command:
+                                  items:
+                                    maxLength: 4096
+                                    type: string
+                                  maxItems: 64
+                                  minItems: 1
+                                  type: array
+                              required:
+                              - command
+                              type: object
+                            failureThreshold:
+                              format: int32
+                              maximum: 1000.0
+                              minimum: 1.0
+                              type: integer
+                            httpGet:
+                              properties:
+                                path:
+                                  maxLength: 256
+                                  minLength: 1
+                                  pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                                  type: string
+                                port:
+                                  format: int32
+                                  maximum: 65535.0
+                                  minimum: 1.0
+                                  type: integer
+                              required:
+                              - path
+                              - port
+                              type: object
+                            initialDelaySeconds:
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 0.0
+                              type: integer
+                            periodSeconds:
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 1.0
+                              type: integer
+                            tcpSocket:
+                              properties:
+                                port:
+                                  format: int32
+                                  maximum: 65535.0
+                                  minimum: 1.0
+                                  type: integer
+                              required:
+                              - port
+                              type: object
+                            timeoutSeconds:
+                              format: int32
+                              maximum: 3600.0
+                              minimum: 1.0
+                              type: integer
+                          type: object
+                          x-kubernetes-validations:
+                          - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                            rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                      type: object
                     release:
                       description: "Steps from one revision of the workers to the next. Default: the defaults of its settings."
                       properties:
@@ -6403,12 +6720,9 @@ spec:
                         promote:
                           description: |-
                             Condition for the start of the new workers with `Handover`, or for the end of the previous
-                            ones with `Overlap`. Default: `{mode: Automatic}`.
+                            ones with `Overlap`. Default: `{mode: Automatic}`. Fields: see `appplatforms.spec.services.release.promote`.
                           properties:
                             after:
-                              description: |-
-                                Time for which a revision that is ready and checked waits before its automatic promotion.
-                                Default: 0s.
                               maxLength: 32
                               pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                               type: string
@@ -6416,9 +6730,6 @@ spec:
                               - message: must be at least 0s and at most 24h
                                 rule: duration(self) >= duration('0s') && duration(self) <= duration('24h')
                             mode:
-                              description: |-
-                                `Automatic`: the release continues by itself. `Manual`: it waits until a user promotes it.
-                                Default: `Automatic`.
                               enum:
                               - Automatic
                               - Manual
@@ -6436,8 +6747,8 @@ spec:
                       type: integer
                     resources:
                       description: |-
-                        CPU and memory of each worker. Default: requests of 10m CPU and 24Mi memory, and a limit of
-                        128Mi memory. Fields: see `appplatforms.spec.services.initContainers.resources`.
+                        CPU and memory of each worker. Default: requests of 10m CPU and 24Mi memory and a limit of
+                        128Mi memory, or none for your own consumer. Fields: see `appplatforms.spec.services.initContainers.resources`.
                       properties:
                         limits:
                           properties:
@@ -6472,9 +6783,7 @@ spec:
                       - message: "`requests.memory` must be less than or equal to `limits.memory`"
                         rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                     runAsUser:
-                      description: |-
-                        Numeric user of the main container. Default: the user of the image, or 1000 if the image has
-                        the name of a user instead of a number.
+                      description: See `appplatforms.spec.services.runAsUser`.
                       format: int64
                       maximum: 2147483647.0
                       minimum: 1.0
@@ -6493,7 +6802,9 @@ spec:
                           - message: must be at least 1s and at most 24h
                             rule: duration(self) >= duration('1s') && duration(self) <= duration('24h')
                         expectedServiceTime:
-                          description: "Duration of one job, until the workers have measured it. Default: 1s."
+                          description: |-
+                            Duration of one job, until the workers have measured it. Your own consumer is not measured.
+                            Default: 1s.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
@@ -6525,9 +6836,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       type: string
                     sidecars:
-                      description: |-
-                        Containers that run beside the main container. They start before the init containers, and
-                        have the variables and files of `uses`. Default: none. Fields: see `appplatforms.spec.services.sidecars`.
+                      description: See `appplatforms.spec.services.sidecars`.
                       items:
                         properties:
                           args:
@@ -6897,10 +7206,37 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     source:
-                      description: Queue of the jobs.
+                      description: Queue or topic of the jobs.
                       properties:
+                        kafka:
+                          description: Topic of a Kafka broker. Exactly one of `rabbitmq` and `kafka` must be set.
+                          properties:
+                            broker:
+                              description: Name of the BrokerTier. In an AppPlatform, name of the component.
+                              maxLength: 52
+                              minLength: 1
+                              pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                              type: string
+                            group:
+                              description: |-
+                                Consumer group, in which Kafka stores the progress. A new group starts at the oldest record.
+                                Default: the name of the WorkerPool.
+                              maxLength: 200
+                              minLength: 1
+                              pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9._]*$
+                              type: string
+                            topic:
+                              description: Name of a topic of this broker. With `handler` it must be declared there.
+                              maxLength: 200
+                              minLength: 1
+                              pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9._]*$
+                              type: string
+                          required:
+                          - broker
+                          - topic
+                          type: object
                         rabbitmq:
-                          description: Queue of a RabbitMQ broker.
+                          description: Queue of a RabbitMQ broker. Exactly one of `rabbitmq` and `kafka` must be set.
                           properties:
                             broker:
                               description: Name of the BrokerTier. In an AppPlatform, name of the component.
@@ -6909,50 +7245,48 @@ spec:
                               pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                               type: string
                             queue:
-                              description: Name of a queue of this broker.
-                              maxLength: 40
+                              description: |-
+                                Name of a queue of this broker. With `handler` it must be declared there. Your own consumer
+                                can also declare it itself.
+                              maxLength: 255
                               minLength: 1
-                              pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                              pattern: ^[-a-zA-Z0-9._:/@+]+$
                               type: string
                           required:
                           - broker
                           - queue
                           type: object
-                      required:
-                      - rabbitmq
                       type: object
+                      x-kubernetes-validations:
+                      - message: exactly one of `rabbitmq`, `kafka` must be set
+                        rule: has(self.rabbitmq) != has(self.kafka)
                     tolerations:
-                      description: "Tolerated taints. Default: none."
+                      description: See `appplatforms.spec.services.tolerations`.
                       items:
                         properties:
                           effect:
-                            description: "Effect of the taint. Default: all."
                             enum:
                             - NoSchedule
                             - PreferNoSchedule
                             - NoExecute
                             type: string
                           key:
-                            description: "Key of the taint. Default: all."
                             maxLength: 317
                             minLength: 1
                             pattern: >-
                               ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             type: string
                           operator:
-                            description: "`Exists` matches any value. Default: `Equal`."
                             enum:
                             - Exists
                             - Equal
                             type: string
                           tolerationSeconds:
-                            description: "Time until a `NoExecute` taint evicts the pod. Default: no limit."
                             format: int64
                             maximum: 86400.0
                             minimum: 0.0
                             type: integer
                           value:
-                            description: "Value of the taint. Default: empty."
                             maxLength: 63
                             pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                             type: string
@@ -6967,8 +7301,29 @@ spec:
                       maxItems: 16
                       type: array
                       x-kubernetes-list-type: atomic
+                    uses:
+                      description: |-
+                        Components that your own consumer connects to beside its broker, as for a service. Default:
+                        none.
+                      items:
+                        description: Component that a service or a job connects to.
+                        properties:
+                          name:
+                            description: Name of the component.
+                            maxLength: 20
+                            minLength: 1
+                            pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      maxItems: 24
+                      type: array
+                      x-kubernetes-list-map-keys:
+                      - name
+                      x-kubernetes-list-type: map
                     volumes:
-                      description: "Files from ConfigMaps and Secrets, scratch space and persistent volumes. Default: none. Fields: see `appplatforms.spec.services.volumes`."
+                      description: See `appplatforms.spec.services.volumes`.
                       items:
                         description: |-
                           Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim` and
@@ -7087,7 +7442,6 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                   required:
-                  - handler
                   - name
                   - source
                   type: object
@@ -7096,6 +7450,12 @@ spec:
                     rule: "!(has(self.replicas) && has(self.scale))"
                   - message: "`prefetch` must be at least `concurrency` (default 4)"
                     rule: "!has(self.prefetch) || self.prefetch >= (has(self.concurrency) ? self.concurrency : 4)"
+                  - message: "`prefetch` must only be set with `handler` and `source.rabbitmq`"
+                    rule: "!has(self.prefetch) || (has(self.handler) && !has(self.source.kafka))"
+                  - message: "`handler` must be set, or `image` with a program that takes the jobs itself"
+                    rule: has(self.handler) || has(self.image)
+                  - message: "`command`, `args`, `probes` and `uses` must not be set with `handler`"
+                    rule: "!has(self.handler) || !(has(self.command) || has(self.args) || has(self.probes) || has(self.uses))"
                 maxItems: 24
                 type: array
                 x-kubernetes-list-map-keys:
@@ -7153,15 +7513,21 @@ spec:
             - fieldPath: .apis
               message: "`cache` must be the name of a cache of this application"
               rule: "!has(self.apis) || self.apis.all(a, !has(a.cache) || ((has(self.caches) && self.caches.exists(t, t.name == a.cache))))"
-            - fieldPath: .workers
-              message: "`source.rabbitmq` must name a broker of this application and a queue that is declared on it"
-              rule: "!has(self.workers) || self.workers.all(w, has(self.brokers) && self.brokers.exists(b, b.name == w.source.rabbitmq.broker && has(b.rabbitmq.queues) && b.rabbitmq.queues.exists(q, q.name == w.source.rabbitmq.queue)))"
-            - fieldPath: .workers
-              message: "`handler.http.service` must be the name of a service of this application"
-              rule: "!has(self.workers) || self.workers.all(w, (has(self.services) && self.services.exists(t, t.name == w.handler.http.service)))"
             - fieldPath: .jobs
               message: "`uses[].name` must be the name of a database, a cache, a broker, an API or a service of this application"
               rule: "!has(self.jobs) || self.jobs.all(j, !has(j.uses) || j.uses.all(u, (has(self.databases) && self.databases.exists(t, t.name == u.name)) || (has(self.caches) && self.caches.exists(t, t.name == u.name)) || (has(self.brokers) && self.brokers.exists(t, t.name == u.name)) || (has(self.apis) && self.apis.exists(t, t.name == u.name)) || (has(self.services) && self.services.exists(t, t.name == u.name))))"
+            - fieldPath: .workers
+              message: "`source.rabbitmq` must name a broker of this application and a queue that is declared on it"
+              rule: "!has(self.workers) || self.workers.all(w, !has(w.source.rabbitmq) || (has(self.brokers) && self.brokers.exists(b, b.name == w.source.rabbitmq.broker && (has(w.handler) ? has(b.rabbitmq) && has(b.rabbitmq.queues) && b.rabbitmq.queues.exists(q, q.name == w.source.rabbitmq.queue) : !has(b.kafka)))))"
+            - fieldPath: .workers
+              message: "`source.kafka` must name a Kafka of this application and a topic that is declared on it"
+              rule: "!has(self.workers) || self.workers.all(w, !has(w.source.kafka) || (has(self.brokers) && self.brokers.exists(b, b.name == w.source.kafka.broker && (has(w.handler) ? has(b.kafka) && has(b.kafka.topics) && b.kafka.topics.exists(q, q.name == w.source.kafka.topic) : has(b.kafka)))))"
+            - fieldPath: .workers
+              message: "`handler.http.service` must be the name of a service of this application"
+              rule: "!has(self.workers) || self.workers.all(w, !has(w.handler) || ((has(self.services) && self.services.exists(t, t.name == w.handler.http.service))))"
+            - fieldPath: .workers
+              message: "`uses[].name` must be the name of a database, a cache, a broker, an API or a service of this application"
+              rule: "!has(self.workers) || self.workers.all(w, !has(w.uses) || w.uses.all(u, (has(self.databases) && self.databases.exists(t, t.name == u.name)) || (has(self.caches) && self.caches.exists(t, t.name == u.name)) || (has(self.brokers) && self.brokers.exists(t, t.name == u.name)) || (has(self.apis) && self.apis.exists(t, t.name == u.name)) || (has(self.services) && self.services.exists(t, t.name == u.name))))"
             - message: "`name` must not be the name of another service with `-preview` after it: a new revision of that service answers under this name before it is promoted"
               optionalOldSelf: true
               rule: "!(has(self.apis) && self.apis.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(self.release) && (has(self.release.promote) || has(self.release.preview))) && (has(self.databases) && self.databases.exists(t, has(t.postgres) && t.name == s.name + '-preview') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-preview') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-preview') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-preview') || has(self.services) && self.services.exists(t, t.name == s.name + '-preview'))) || has(self.services) && self.services.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(self.release) && (has(self.release.promote) || has(self.release.preview))) && (has(self.databases) && self.databases.exists(t, has(t.postgres) && t.name == s.name + '-preview') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-preview') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-preview') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-preview') || has(self.services) && self.services.exists(t, t.name == s.name + '-preview')))) || oldSelf.hasValue()"

@@ -575,14 +575,28 @@ spec:
                                     minLength: 1
                                     pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                                     type: string
+                                  priority:
+                                    description: "Priority in the `queue`. Jobs with a higher number start first. Default: 4."
+                                    format: int32
+                                    maximum: 31.0
+                                    minimum: 0.0
+                                    type: integer
                                   queue:
-                                    description: Name of a queue of this broker.
+                                    description: >-
+                                      Name of a queue of a RabbitMQ broker. Exactly one of `queue` and `topic` must
+                                      be set.
                                     maxLength: 40
                                     minLength: 1
                                     pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                                     type: string
-                                required:
-                                - queue
+                                  topic:
+                                    description: |-
+                                      Name of a topic of a Kafka broker. The key of each record is the id of the object. Exactly one
+                                      of `queue` and `topic` must be set.
+                                    maxLength: 200
+                                    minLength: 1
+                                    pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9._]*$
+                                    type: string
                                 type: object
                               when:
                                 description: Change that publishes the job.
@@ -2331,7 +2345,7 @@ spec:
                             rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                       type: object
                     resources:
-                      description: "CPU and memory. Default: none. Fields: see `appservices.spec.initContainers.resources`."
+                      description: See `appservices.spec.initContainers.resources`.
                       properties:
                         limits:
                           properties:
@@ -2428,10 +2442,12 @@ spec:
                   `$SERVICE_BINDING_ROOT/<name>`. If it is the only one of its kind, its address is also in
                   `DATABASE_URL`, `REDIS_URL` or `AMQP_URL`. Default: none.
                 items:
-                  description: "Object that a service connects to: exactly one of `service`, `database`, `cache` and `broker`."
+                  description: |-
+                    Object that a service connects to: exactly one of `service`, `database`, `cache`, `broker` and
+                    `kafka`.
                   properties:
                     broker:
-                      description: BrokerTier.
+                      description: BrokerTier with RabbitMQ.
                       properties:
                         name:
                           description: Name of the object.
@@ -2466,6 +2482,18 @@ spec:
                       required:
                       - name
                       type: object
+                    kafka:
+                      description: BrokerTier with Kafka.
+                      properties:
+                        name:
+                          description: Name of the object.
+                          maxLength: 52
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - name
+                      type: object
                     name:
                       description: "Name in the environment variables: `api` sets `API_URL`."
                       maxLength: 20
@@ -2480,8 +2508,8 @@ spec:
                       type: integer
                     service:
                       description: >-
-                        AppService. Exactly one of `service`, `database`, `cache` and `broker` must be
-                        set.
+                        AppService. Exactly one of `service`, `database`, `cache`, `broker` and `kafka`
+                        must be set.
                       properties:
                         name:
                           description: Name of the object.
@@ -2496,8 +2524,8 @@ spec:
                   - name
                   type: object
                   x-kubernetes-validations:
-                  - message: exactly one of `service`, `database`, `cache`, `broker` must be set
-                    rule: "[has(self.service), has(self.database), has(self.cache), has(self.broker)].filter(x, x).size() == 1"
+                  - message: exactly one of `service`, `database`, `cache`, `broker`, `kafka` must be set
+                    rule: "[has(self.service), has(self.database), has(self.cache), has(self.broker), has(self.kafka)].filter(x, x).size() == 1"
                 maxItems: 32
                 type: array
                 x-kubernetes-list-map-keys:
@@ -2613,19 +2641,16 @@ spec:
                           x-kubernetes-int-or-string: true
                       type: object
                     secret:
-                      description: Secret with the files. A change is released as a new revision.
+                      description: "Secret with the files. A change is released as a new revision. Fields: see `appservices.spec.volumes.configMap`."
                       properties:
                         executable:
-                          description: "Whether the files can be run as programs. Default: false."
                           type: boolean
                         key:
-                          description: "Key whose value is mounted as a single file. Default: all keys, as a directory."
                           maxLength: 253
                           minLength: 1
                           pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                           type: string
                         name:
-                          description: Name of the ConfigMap or Secret.
                           maxLength: 253
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2847,24 +2872,19 @@ spec:
                     format: int32
                     type: integer
                   scale:
-                    description: Settings of the autoscaler. Absent without `scale`.
+                    description: "Settings of the autoscaler. Absent without `scale`. Fields: see `appservices.spec.scale`."
                     properties:
                       cpuPercent:
-                        description: |-
-                          Desired average CPU usage, in percent of `resources.requests.cpu`. A higher usage adds
-                          replicas, a lower one removes them. Default: 80.
                         format: int32
                         maximum: 1000.0
                         minimum: 1.0
                         type: integer
                       max:
-                        description: Maximum number of replicas.
                         format: int32
                         maximum: 1000.0
                         minimum: 1.0
                         type: integer
                       min:
-                        description: "Minimum number of replicas. Default: 1."
                         format: int32
                         maximum: 1000.0
                         minimum: 1.0

@@ -39,14 +39,30 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          Workers that take jobs from one queue. Their number can follow the length of
-          the queue.
+          Workers that take jobs from one queue or topic. Their number can follow the
+          length of the queue.
         properties:
           spec:
             description: Desired state of the workers.
             properties:
+              args:
+                description: "Arguments of the command. Default: those of the image, or none if `command` is set."
+                items:
+                  maxLength: 4096
+                  type: string
+                maxItems: 256
+                type: array
+              command:
+                description: "Command of your own consumer. Default: the entry point of the image."
+                items:
+                  maxLength: 4096
+                  type: string
+                maxItems: 64
+                type: array
               concurrency:
-                description: "Number of jobs that each worker runs at the same time. Default: 4."
+                description: |-
+                  Number of jobs that each worker runs at the same time. For your own consumer it only tells
+                  the scaler what the program does, and 1 is assumed without it. Default: 4.
                 format: int32
                 maximum: 256.0
                 minimum: 1.0
@@ -54,13 +70,13 @@ spec:
               drain:
                 description: |-
                   Time for which a worker that stops can finish its jobs. Unfinished jobs return to the queue.
-                  Default: the `timeout` of the handler.
+                  Default: the `timeout` of the handler, or 30s for your own consumer.
                 maxLength: 32
                 pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                 type: string
                 x-kubernetes-validations:
-                - message: must be at least 1s and at most 10m
-                  rule: duration(self) >= duration('1s') && duration(self) <= duration('10m')
+                - message: must be at least 1s and at most 1h
+                  rule: duration(self) >= duration('1s') && duration(self) <= duration('1h')
               env:
                 description: |-
                   Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
@@ -209,7 +225,7 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               handler:
-                description: Program that handles the jobs.
+                description: "Service to which the workers send the jobs. Default: none, and `image` is your own consumer."
                 properties:
                   http:
                     description: |-
@@ -246,7 +262,9 @@ spec:
                 - http
                 type: object
               image:
-                description: "Container image of the workers. Default: `orlop-worker`, which Orlop provides."
+                description: |-
+                  Container image of the workers. Without `handler` it is your own consumer, which connects to
+                  the broker itself. Default: the worker runtime that Orlop provides.
                 maxLength: 512
                 minLength: 1
                 pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
@@ -484,6 +502,216 @@ spec:
                 maximum: 1024.0
                 minimum: 1.0
                 type: integer
+              probes:
+                description: "Probes of your own consumer. Default: none, and it is ready when it has run for 5 seconds."
+                properties:
+                  liveness:
+                    description: "The sidecar is restarted when it fails. Default: none."
+                    properties:
+                      exec:
+                        description: Succeeds with exit code 0.
+                        properties:
+                          command:
+                            description: Program and arguments, without a shell.
+                            items:
+                              maxLength: 4096
+                              type: string
+                            maxItems: 64
+                            minItems: 1
+                            type: array
+                        required:
+                        - command
+                        type: object
+                      failureThreshold:
+                        description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
+                        format: int32
+                        maximum: 1000.0
+                        minimum: 1.0
+                        type: integer
+                      httpGet:
+                        description: Succeeds with a status from 200 to 399.
+                        properties:
+                          path:
+                            description: Path with an optional query.
+                            maxLength: 256
+                            minLength: 1
+                            pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                            type: string
+                          port:
+                            description: Port of the sidecar.
+                            format: int32
+                            maximum: 65535.0
+                            minimum: 1.0
+                            type: integer
+                        required:
+                        - path
+                        - port
+                        type: object
+                      initialDelaySeconds:
+                        description: "Delay of the first probe. Default: 0."
+                        format: int32
+                        maximum: 3600.0
+                        minimum: 0.0
+                        type: integer
+                      periodSeconds:
+                        description: "Time between probes. Default: 2."
+                        format: int32
+                        maximum: 3600.0
+                        minimum: 1.0
+                        type: integer
+                      tcpSocket:
+                        description: Succeeds with a connection.
+                        properties:
+                          port:
+                            description: Port of the sidecar.
+                            format: int32
+                            maximum: 65535.0
+                            minimum: 1.0
+                            type: integer
+                        required:
+                        - port
+                        type: object
+                      timeoutSeconds:
+                        description: "Time limit. Default: 2."
+                        format: int32
+                        maximum: 3600.0
+                        minimum: 1.0
+                        type: integer
+                    type: object
+                    x-kubernetes-validations:
+                    - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                      rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                  readiness:
+                    description: "The pod is ready only while it succeeds. Default: none. Fields: see `workerpools.spec.probes.liveness`."
+                    properties:
+                      exec:
+                        properties:
+                          command:
+                            items:
+                              maxLength: 4096
+                              type: string
+                            maxItems: 64
+                            minItems: 1
+                            type: array
+                        required:
+                        - command
+                        type: object
+                      failureThreshold:
+                        format: int32
+                        maximum: 1000.0
+                        minimum: 1.0
+                        type: integer
+                      httpGet:
+                        properties:
+                          path:
+                            maxLength: 256
+                            minLength: 1
+                            pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                            type: string
+                          port:
+                            format: int32
+                            maximum: 65535.0
+                            minimum: 1.0
+                            type: integer
+                        required:
+                        - path
+                        - port
+                        type: object
+                      initialDelaySeconds:
+                        format: int32
+                        maximum: 3600.0
+                        minimum: 0.0
+                        type: integer
+                      periodSeconds:
+                        format: int32
+                        maximum: 3600.0
+                        minimum: 1.0
+                        type: integer
+                      tcpSocket:
+                        properties:
+                          port:
+                            format: int32
+                            maximum: 65535.0
+                            minimum: 1.0
+                            type: integer
+                        required:
+                        - port
+                        type: object
+                      timeoutSeconds:
+                        format: int32
+                        maximum: 3600.0
+                        minimum: 1.0
+                        type: integer
+                    type: object
+                    x-kubernetes-validations:
+                    - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                      rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                  startup:
+                    description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`. Fields: see `workerpools.spec.probes.liveness`."
+                    properties:
+                      exec:
+                        properties:
+                          command:
+                            items:
+                              maxLength: 4096
+                              type: string
+                            maxItems: 64
+                            minItems: 1
+                            type: array
+                        required:
+                        - command
+                        type: object
+                      failureThreshold:
+                        format: int32
+                        maximum: 1000.0
+                        minimum: 1.0
+                        type: integer
+                      httpGet:
+                        properties:
+                          path:
+                            maxLength: 256
+                            minLength: 1
+                            pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
+                            type: string
+                          port:
+                            format: int32
+                            maximum: 65535.0
+                            minimum: 1.0
+                            type: integer
+                        required:
+                        - path
+                        - port
+                        type: object
+                      initialDelaySeconds:
+                        format: int32
+                        maximum: 3600.0
+                        minimum: 0.0
+                        type: integer
+                      periodSeconds:
+                        format: int32
+                        maximum: 3600.0
+                        minimum: 1.0
+                        type: integer
+                      tcpSocket:
+                        properties:
+                          port:
+                            format: int32
+                            maximum: 65535.0
+                            minimum: 1.0
+                            type: integer
+                        required:
+                        - port
+                        type: object
+                      timeoutSeconds:
+                        format: int32
+                        maximum: 3600.0
+                        minimum: 1.0
+                        type: integer
+                    type: object
+                    x-kubernetes-validations:
+                    - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
+                      rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
+                type: object
               release:
                 description: "Steps from one revision of the workers to the next. Default: the defaults of its settings."
                 properties:
@@ -548,8 +776,8 @@ spec:
                 type: integer
               resources:
                 description: |-
-                  CPU and memory of each worker. Default: requests of 10m CPU and 24Mi memory, and a limit of
-                  128Mi memory. Fields: see `workerpools.spec.initContainers.resources`.
+                  CPU and memory of each worker. Default: requests of 10m CPU and 24Mi memory and a limit of
+                  128Mi memory, or none for your own consumer. Fields: see `workerpools.spec.initContainers.resources`.
                 properties:
                   limits:
                     properties:
@@ -605,7 +833,9 @@ spec:
                     - message: must be at least 1s and at most 24h
                       rule: duration(self) >= duration('1s') && duration(self) <= duration('24h')
                   expectedServiceTime:
-                    description: "Duration of one job, until the workers have measured it. Default: 1s."
+                    description: |-
+                      Duration of one job, until the workers have measured it. Your own consumer is not measured.
+                      Default: 1s.
                     maxLength: 32
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
@@ -781,16 +1011,13 @@ spec:
                     probes:
                       description: |-
                         Probes of the sidecar. Only `exec` reaches a port on 127.0.0.1. Default: none, and later
-                        containers do not wait.
+                        containers do not wait. Fields: see `workerpools.spec.probes`.
                       properties:
                         liveness:
-                          description: "The sidecar is restarted when it fails. Default: none."
                           properties:
                             exec:
-                              description: Succeeds with exit code 0.
                               properties:
                                 command:
-                                  description: Program and arguments, without a shell.
                                   items:
                                     maxLength: 4096
                                     type: string
@@ -801,22 +1028,18 @@ spec:
                               - command
                               type: object
                             failureThreshold:
-                              description: "Failures in a row until it fails. Default: 3, or 10 minutes for `startup`."
                               format: int32
                               maximum: 1000.0
                               minimum: 1.0
                               type: integer
                             httpGet:
-                              description: Succeeds with a status from 200 to 399.
                               properties:
                                 path:
-                                  description: Path with an optional query.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                                   type: string
                                 port:
-                                  description: Port of the sidecar.
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -826,22 +1049,18 @@ spec:
                               - port
                               type: object
                             initialDelaySeconds:
-                              description: "Delay of the first probe. Default: 0."
                               format: int32
                               maximum: 3600.0
                               minimum: 0.0
                               type: integer
                             periodSeconds:
-                              description: "Time between probes. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
                               type: integer
                             tcpSocket:
-                              description: Succeeds with a connection.
                               properties:
                                 port:
-                                  description: Port of the sidecar.
                                   format: int32
                                   maximum: 65535.0
                                   minimum: 1.0
@@ -850,7 +1069,6 @@ spec:
                               - port
                               type: object
                             timeoutSeconds:
-                              description: "Time limit. Default: 2."
                               format: int32
                               maximum: 3600.0
                               minimum: 1.0
@@ -860,7 +1078,6 @@ spec:
                           - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
                             rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                         readiness:
-                          description: "The pod is ready only while it succeeds. Default: none. Fields: see `workerpools.spec.sidecars.probes.liveness`."
                           properties:
                             exec:
                               properties:
@@ -925,7 +1142,6 @@ spec:
                           - message: exactly one of `httpGet`, `tcpSocket`, `exec` must be set
                             rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                         startup:
-                          description: "Later containers start when it has succeeded. Default: `readiness`, or else `liveness`. Fields: see `workerpools.spec.sidecars.probes.liveness`."
                           properties:
                             exec:
                               properties:
@@ -991,7 +1207,7 @@ spec:
                             rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                       type: object
                     resources:
-                      description: "CPU and memory. Default: none. Fields: see `workerpools.spec.initContainers.resources`."
+                      description: See `workerpools.spec.initContainers.resources`.
                       properties:
                         limits:
                           properties:
@@ -1035,10 +1251,37 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               source:
-                description: Queue of the jobs.
+                description: Queue or topic of the jobs.
                 properties:
+                  kafka:
+                    description: Topic of a Kafka broker. Exactly one of `rabbitmq` and `kafka` must be set.
+                    properties:
+                      broker:
+                        description: Name of the BrokerTier. In an AppPlatform, name of the component.
+                        maxLength: 52
+                        minLength: 1
+                        pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                        type: string
+                      group:
+                        description: |-
+                          Consumer group, in which Kafka stores the progress. A new group starts at the oldest record.
+                          Default: the name of the WorkerPool.
+                        maxLength: 200
+                        minLength: 1
+                        pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9._]*$
+                        type: string
+                      topic:
+                        description: Name of a topic of this broker. With `handler` it must be declared there.
+                        maxLength: 200
+                        minLength: 1
+                        pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9._]*$
+                        type: string
+                    required:
+                    - broker
+                    - topic
+                    type: object
                   rabbitmq:
-                    description: Queue of a RabbitMQ broker.
+                    description: Queue of a RabbitMQ broker. Exactly one of `rabbitmq` and `kafka` must be set.
                     properties:
                       broker:
                         description: Name of the BrokerTier. In an AppPlatform, name of the component.
@@ -1047,18 +1290,21 @@ spec:
                         pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                         type: string
                       queue:
-                        description: Name of a queue of this broker.
-                        maxLength: 40
+                        description: |-
+                          Name of a queue of this broker. With `handler` it must be declared there. Your own consumer
+                          can also declare it itself.
+                        maxLength: 255
                         minLength: 1
-                        pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                        pattern: ^[-a-zA-Z0-9._:/@+]+$
                         type: string
                     required:
                     - broker
                     - queue
                     type: object
-                required:
-                - rabbitmq
                 type: object
+                x-kubernetes-validations:
+                - message: exactly one of `rabbitmq`, `kafka` must be set
+                  rule: has(self.rabbitmq) != has(self.kafka)
               tolerations:
                 description: "Tolerated taints. Default: none."
                 items:
@@ -1105,6 +1351,100 @@ spec:
                 maxItems: 16
                 type: array
                 x-kubernetes-list-type: atomic
+              uses:
+                description: |-
+                  Objects that your own consumer connects to beside its broker, as for an AppService. Default:
+                  none.
+                items:
+                  description: |-
+                    Object that a service connects to: exactly one of `service`, `database`, `cache`, `broker` and
+                    `kafka`.
+                  properties:
+                    broker:
+                      description: BrokerTier with RabbitMQ.
+                      properties:
+                        name:
+                          description: Name of the object.
+                          maxLength: 52
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    cache:
+                      description: CacheTier.
+                      properties:
+                        name:
+                          description: Name of the object.
+                          maxLength: 52
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    database:
+                      description: DatabaseTier.
+                      properties:
+                        name:
+                          description: Name of the object.
+                          maxLength: 52
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    kafka:
+                      description: BrokerTier with Kafka.
+                      properties:
+                        name:
+                          description: Name of the object.
+                          maxLength: 52
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    name:
+                      description: "Name in the environment variables: `api` sets `API_URL`."
+                      maxLength: 20
+                      minLength: 1
+                      pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                    port:
+                      description: "Port of a `service` with `protocol: TCP`. Default: HTTP at port 80."
+                      format: int32
+                      maximum: 65535.0
+                      minimum: 1.0
+                      type: integer
+                    service:
+                      description: >-
+                        AppService. Exactly one of `service`, `database`, `cache`, `broker` and `kafka`
+                        must be set.
+                      properties:
+                        name:
+                          description: Name of the object.
+                          maxLength: 52
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                  required:
+                  - name
+                  type: object
+                  x-kubernetes-validations:
+                  - message: exactly one of `service`, `database`, `cache`, `broker`, `kafka` must be set
+                    rule: "[has(self.service), has(self.database), has(self.cache), has(self.broker), has(self.kafka)].filter(x, x).size() == 1"
+                maxItems: 32
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               volumes:
                 description: "Files from ConfigMaps and Secrets, scratch space and persistent volumes. Default: none."
                 items:
@@ -1215,19 +1555,16 @@ spec:
                           x-kubernetes-int-or-string: true
                       type: object
                     secret:
-                      description: Secret with the files. A change is released as a new revision.
+                      description: "Secret with the files. A change is released as a new revision. Fields: see `workerpools.spec.volumes.configMap`."
                       properties:
                         executable:
-                          description: "Whether the files can be run as programs. Default: false."
                           type: boolean
                         key:
-                          description: "Key whose value is mounted as a single file. Default: all keys, as a directory."
                           maxLength: 253
                           minLength: 1
                           pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                           type: string
                         name:
-                          description: Name of the ConfigMap or Secret.
                           maxLength: 253
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -1249,7 +1586,6 @@ spec:
                 - name
                 x-kubernetes-list-type: map
             required:
-            - handler
             - source
             type: object
             x-kubernetes-validations:
@@ -1257,6 +1593,12 @@ spec:
               rule: "!(has(self.replicas) && has(self.scale))"
             - message: "`prefetch` must be at least `concurrency` (default 4)"
               rule: "!has(self.prefetch) || self.prefetch >= (has(self.concurrency) ? self.concurrency : 4)"
+            - message: "`prefetch` must only be set with `handler` and `source.rabbitmq`"
+              rule: "!has(self.prefetch) || (has(self.handler) && !has(self.source.kafka))"
+            - message: "`handler` must be set, or `image` with a program that takes the jobs itself"
+              rule: has(self.handler) || has(self.image)
+            - message: "`command`, `args`, `probes` and `uses` must not be set with `handler`"
+              rule: "!has(self.handler) || !(has(self.command) || has(self.args) || has(self.probes) || has(self.uses))"
           status:
             default:
               observedGeneration: -1
@@ -1440,7 +1782,7 @@ spec:
                     description: Container image of the workers.
                     type: string
                   max:
-                    description: Maximum number of workers.
+                    description: Maximum number of workers. For Kafka it is at most the number of partitions.
                     format: int32
                     type: integer
                   min:
@@ -1448,11 +1790,13 @@ spec:
                     format: int32
                     type: integer
                   prefetch:
-                    description: Number of unfinished jobs that each worker takes from the queue.
+                    description: |-
+                      Number of unfinished jobs that each worker takes from the queue. Absent for Kafka and for your
+                      own consumer.
                     format: int32
                     type: integer
                   timeout:
-                    description: Time limit of one attempt.
+                    description: Time limit of one attempt. Absent for your own consumer.
                     maxLength: 32
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
@@ -1462,8 +1806,6 @@ spec:
                 - image
                 - max
                 - min
-                - prefetch
-                - timeout
                 type: object
               hold:
                 description: Reason why the declared revision is held back. Absent if it is not.

@@ -38,6 +38,7 @@ nameReference:
   - {group: orlop.dev, kind: AppPlatform, path: spec/apis/envFrom/secretRef/name}
   - {group: orlop.dev, kind: AppPlatform, path: spec/apis/imagePullSecrets/name}
   - {group: orlop.dev, kind: AppPlatform, path: spec/apis/routes/cdn/purge/secretName}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/brokers/external/secretName}
   - {group: orlop.dev, kind: AppPlatform, path: spec/brokers/imagePullSecrets/name}
   - {group: orlop.dev, kind: AppPlatform, path: spec/caches/imagePullSecrets/name}
   - {group: orlop.dev, kind: AppPlatform, path: spec/databases/backup/store/encryptionSecretName}
@@ -72,6 +73,7 @@ nameReference:
   - {group: orlop.dev, kind: AppService, path: spec/initContainers/env/secretKeyRef/name}
   - {group: orlop.dev, kind: AppService, path: spec/sidecars/env/secretKeyRef/name}
   - {group: orlop.dev, kind: AppService, path: spec/volumes/secret/name}
+  - {group: orlop.dev, kind: BrokerTier, path: spec/external/secretName}
   - {group: orlop.dev, kind: BrokerTier, path: spec/imagePullSecrets/name}
   - {group: orlop.dev, kind: CacheTier, path: spec/imagePullSecrets/name}
   - {group: orlop.dev, kind: DatabaseTier, path: spec/backup/store/encryptionSecretName}
@@ -89,6 +91,7 @@ nameReference:
 images:
   - {group: orlop.dev, kind: AppPlatform, path: spec/apis/release/checks/job/image}
   - {group: orlop.dev, kind: AppPlatform, path: spec/apis/release/migrate/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/brokers/kafka/image}
   - {group: orlop.dev, kind: AppPlatform, path: spec/brokers/rabbitmq/image}
   - {group: orlop.dev, kind: AppPlatform, path: spec/caches/proxy/image}
   - {group: orlop.dev, kind: AppPlatform, path: spec/caches/valkey/image}
@@ -109,6 +112,7 @@ images:
   - {group: orlop.dev, kind: AppService, path: spec/release/checks/job/image}
   - {group: orlop.dev, kind: AppService, path: spec/release/migrate/image}
   - {group: orlop.dev, kind: AppService, path: spec/sidecars/image}
+  - {group: orlop.dev, kind: BrokerTier, path: spec/kafka/image}
   - {group: orlop.dev, kind: BrokerTier, path: spec/rabbitmq/image}
   - {group: orlop.dev, kind: CacheTier, path: spec/proxy/image}
   - {group: orlop.dev, kind: CacheTier, path: spec/valkey/image}

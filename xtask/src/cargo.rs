@@ -8,7 +8,12 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use serde::Deserialize;
 
+use crate::cluster::packages::{self, Package};
+use crate::progress::Progress;
 use crate::{command, workspace};
+
+/// The only package with a Kafka client.
+const KAFKA: &str = "orlop-kafka-runtime";
 
 /// The release profile needs about eight minutes for all programs on two cores.
 const BUILD_LIMIT: Duration = Duration::from_mins(40);
@@ -70,6 +75,10 @@ pub(crate) fn build(
     programs: &[(&str, &str)],
     profile: Profile,
 ) -> Result<BTreeMap<String, PathBuf>> {
+    let has_kafka = programs.iter().any(|(package, _)| *package == KAFKA);
+    if has_kafka {
+        prepare_kafka()?;
+    }
     let mut cargo = command(root);
     cargo.args(["build", "--locked"]);
     match profile {
@@ -77,6 +86,10 @@ pub(crate) fn build(
         // is compiled once. There are no examples, but features of tests only count with this option.
         Profile::Dev => {
             cargo.args(["--workspace", "--examples"]);
+            if !has_kafka && root.join("runtime-services/kafka").exists() {
+                // cargo would download its dependencies.
+                cargo.args(["--exclude", KAFKA]);
+            }
         }
         Profile::ReleaseOf(optimised) => {
             let mut built = build(root, programs, Profile::Dev)?;
@@ -100,6 +113,18 @@ pub(crate) fn build(
         .into_iter()
         .map(|built| (built.target, built.path))
         .collect())
+}
+
+/// Installs what the C library of the Kafka runtime needs for its build.
+pub(crate) fn prepare_kafka() -> Result<()> {
+    const NEEDED: [Package; 5] = [
+        ("g++", "/usr/bin/g++"),
+        ("libssl-dev", "/usr/include/openssl/ssl.h"),
+        ("make", "/usr/bin/make"),
+        ("pkg-config", "/usr/bin/pkg-config"),
+        ("zlib1g-dev", "/usr/include/zlib.h"),
+    ];
+    packages::ensure(&NEEDED, Progress::new())
 }
 
 /// The path of a program that [`build`] has built.

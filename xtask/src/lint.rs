@@ -57,6 +57,7 @@ fn run(with_clippy: bool) -> anyhow::Result<()> {
     stages.run("gofmt", || gofmt(&root));
     if with_clippy {
         stages.run("clippy", || {
+            cargo::prepare_kafka()?;
             let scope = ["clippy", "--locked", "--workspace", "--all-targets"];
             // A finding in one crate does not hide those in the others.
             let options = ["--keep-going", "--", "-D", "warnings"];

@@ -25,6 +25,12 @@ pub(crate) fn ensure_system_folders() -> Result<()> {
     Err(error).context("failed to add the system folders to PATH")
 }
 
+/// Whether a folder of `PATH` has this program.
+pub(crate) fn has(program: &str) -> bool {
+    let path = env::var_os("PATH").unwrap_or_default();
+    env::split_paths(&path).any(|folder| folder.join(program).is_file())
+}
+
 /// `None` if no folder is missing.
 fn completed(path: &OsStr) -> Option<OsString> {
     let present: Vec<PathBuf> = env::split_paths(path).collect();

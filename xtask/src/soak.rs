@@ -35,6 +35,10 @@ pub(crate) const VERB: Verb = Verb {
                 "The API with client libraries, generators and conformance suites",
             ),
             (
+                "brokers",
+                "RabbitMQ and Kafka with cut zones and killed nodes, own consumers, external brokers",
+            ),
+            (
                 "cache",
                 "The cache proxy with client libraries and a long history",
             ),
@@ -155,8 +159,9 @@ struct Soak {
 
 type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
 
-const SOAKS: [(&str, Kind); 17] = [
+const SOAKS: [(&str, Kind); 18] = [
     ("api", Kind::Api),
+    ("brokers", Kind::Tests(&BROKERS)),
     ("cache", Kind::Cache),
     ("complete", Kind::Tests(&COMPLETE)),
     ("database", Kind::Tests(&DATABASE)),
@@ -183,6 +188,17 @@ const LIVE: Soak = Soak {
     variables: &[],
     prepare: |_, _| Ok(Vec::new()),
     images: Some(Profile::Dev),
+};
+
+const BROKERS: Soak = Soak {
+    tests: &[
+        "alone::brokers::",
+        "stories::external_broker::",
+        "stories::own_consumers::",
+    ],
+    // The stories mostly wait for idle workers.
+    at_once: 3,
+    ..LIVE
 };
 
 const COMPLETE: Soak = Soak {

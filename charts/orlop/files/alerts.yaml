@@ -163,6 +163,7 @@
       {{ $labels.namespace }} has waited for {{ $value | humanizeDuration }}.
 
 # A queue that never had a consumer has no count of acknowledgements, so the rate is no divisor.
+# The second half is for Kafka and external brokers, which only the operator can read.
 - alert: OrlopQueueBacklog
   expr: |-
     max by (namespace, application, component, queue) (
@@ -172,6 +173,16 @@
       rabbitmq_detailed_queue_messages_ready{job="orlop-broker", ${watched}}
     ) <= ${backlogSeconds} * sum by (namespace, application, component, queue) (
       rate(rabbitmq_detailed_queue_messages_acked_total{job="orlop-broker", ${watched}}[${window}])
+    )
+    or (
+      max by (namespace, application, component, queue) (orlop_pool_waiting_jobs{${operator}, ${watched}}) > 0
+      unless max by (namespace, application, component, queue) (
+        orlop_pool_waiting_jobs{${operator}, ${watched}}
+      ) <= ${backlogSeconds} * max by (namespace, application, component, queue) (
+        rate(orlop_pool_finished_jobs_total{${operator}, ${watched}}[${window}])
+      )
+      unless on (namespace, application, queue)
+        rabbitmq_detailed_queue_messages_ready{job="orlop-broker", ${watched}}
     )
   for: ${rateForSeconds}s
   labels: {severity: warning}
@@ -186,6 +197,13 @@
     max by (namespace, application, component, queue) (
       rabbitmq_detailed_queue_messages_ready{job="orlop-broker", ${watched}, queue=~".+[.]dead"}
     ) > 0
+    or (
+      max by (namespace, application, component, queue) (
+        label_replace(orlop_queue_dead_letters{${operator}, ${watched}}, "queue", "$1.dead", "queue", "(.+)")
+      ) > 0
+      unless on (namespace, application, component, queue)
+        rabbitmq_detailed_queue_messages_ready{job="orlop-broker", ${watched}}
+    )
   for: ${forSeconds}s
   labels: {severity: warning}
   annotations:

@@ -58,8 +58,8 @@ spec:
         - --watch-namespace={{ . }}
         {{- end }}
         env:
-        {{- range $name := list "edge" "postgres" "rabbitmq" "valkey" "worker" "api" "cache" }}
-        - name: ORLOP_{{ upper $name }}_IMAGE
+        {{- range $name := list "edge" "postgres" "rabbitmq" "valkey" "worker" "api" "cache" "kafka" "kafkaRuntime" }}
+        - name: ORLOP_{{ snakecase $name | upper }}_IMAGE
           value: {{ get $.Values.images $name }}
         {{- end }}
         - name: ORLOP_COMPONENT

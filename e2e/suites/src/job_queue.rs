@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use anyhow::{Context as _, Result, ensure};
 use futures::future::try_join_all;
-use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::api::core::v1::{Pod, Secret};
 use lapin::{
     BasicProperties, Confirmation, Connection, ConnectionProperties,
     options::{BasicPublishOptions, ConfirmSelectOptions},
@@ -44,6 +44,17 @@ impl JobQueue {
             uri,
             metrics: SocketAddr::new(address, METRICS_PORT),
         })
+    }
+
+    /// The queue with the metrics of one node of a cluster.
+    ///
+    /// # Errors
+    /// When the node has no address.
+    pub fn on_node(mut self, node: &Pod) -> Result<Self> {
+        let address = node.status.as_ref().and_then(|it| it.pod_ip.as_ref());
+        self.metrics
+            .set_ip(address.context("the node has no address")?.parse()?);
+        Ok(self)
     }
 
     /// Publishes one job for each duration in milliseconds. Returns when the broker has confirmed

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
 use bytes::Bytes;
-use http::{header::HOST, request};
-use http_body_util::{BodyExt as _, Empty, Limited};
+use http::{StatusCode, header::HOST, request};
+use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use k8s_openapi::api::core::v1::{Pod, Secret};
@@ -54,15 +54,31 @@ pub(crate) async fn http(
     request: request::Builder,
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
 ) -> anyhow::Result<Bytes> {
-    let request = request.header(HOST, "localhost");
-    let request = request.body(Empty::<Bytes>::new())?;
+    let (status, body) = exchange(what, request, Bytes::new(), stream).await?;
+    ensure!(
+        status.is_success(),
+        "failed to {what}: the pod answered {status}"
+    );
+    Ok(body)
+}
+
+/// Sends a request with a body, and returns the status and the body of the answer.
+pub(crate) async fn exchange(
+    what: &str,
+    request: request::Builder,
+    body: Bytes,
+    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+) -> anyhow::Result<(StatusCode, Bytes)> {
+    let request = request.header(HOST, "localhost").body(Full::new(body))?;
     let (mut sender, connection) = step(what, http1::handshake(TokioIo::new(stream))).await?;
     let connection = tokio::spawn(connection);
     let answer = step(what, async {
         let (head, body) = sender.send_request(request).await?.into_parts();
-        ensure!(head.status.is_success(), "the pod answered {}", head.status);
         let body = Limited::new(body, ANSWER_MAX).collect().await;
-        Ok(body.map_err(|error| anyhow!(error))?.to_bytes())
+        anyhow::Ok((
+            head.status,
+            body.map_err(|error| anyhow!(error))?.to_bytes(),
+        ))
     });
     let answer = answer.await;
     connection.abort();
@@ -71,12 +87,22 @@ pub(crate) async fn http(
 
 /// Returns the text of one key of a Secret.
 pub(crate) async fn secret(name: &str, key: &str, cluster: &Cluster) -> anyhow::Result<String> {
+    let value = optional_key(name, key, cluster).await?;
+    value.with_context(|| format!("the Secret {name} has no key {key}"))
+}
+
+/// Like [`secret`], for a key that the Secret may lack.
+pub(crate) async fn optional_key(
+    name: &str,
+    key: &str,
+    cluster: &Cluster,
+) -> anyhow::Result<Option<String>> {
     let secrets: Api<Secret> = Api::namespaced(cluster.client(), cluster.namespace());
     let what = format!("read the Secret {name}, which needs the permission to get it");
     let secret = step(&what, secrets.get(name)).await?;
     let value = secret.data.and_then(|mut data| data.remove(key));
-    let value = value.with_context(|| format!("the Secret {name} has no key {key}"))?;
-    String::from_utf8(value.0)
+    let text = value.map(|value| String::from_utf8(value.0));
+    text.transpose()
         .with_context(|| format!("the key {key} of the Secret {name} is not text"))
 }
 

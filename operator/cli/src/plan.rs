@@ -5,6 +5,7 @@
 //! 3. `forecast` makes the operator's passes over a copy of it, with and without the new objects.
 //! 4. `changes` compares both results.
 
+mod broker;
 mod cache_nodes;
 mod changes;
 mod database;

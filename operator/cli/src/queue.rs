@@ -2,6 +2,7 @@
 
 mod amqp;
 mod broker;
+mod kafka;
 mod list;
 mod management;
 mod message;
@@ -9,11 +10,12 @@ mod message;
 use std::{collections::BTreeMap, io::IsTerminal as _};
 
 use anyhow::{Context as _, anyhow, bail};
-use orlop_contract::queue::dead;
+use orlop_contract::{kafka::Purpose, queue::dead};
 use serde::Serialize;
 
 use self::{
     amqp::{Published, Session},
+    broker::Broker,
     message::{Message, View},
 };
 use crate::{
@@ -35,20 +37,18 @@ pub(crate) async fn run(verb: &Queue, connection: &Connection) -> Result<(), Fai
 
 async fn peek(args: &Peek, cluster: &Cluster) -> Result<(), Failure> {
     let (broker, queue) = broker::find(&args.messages.queue, cluster).await?;
-    let session = Session::open(&broker, cluster).await?;
     let mut views: Vec<View> = Vec::new();
-    let visited = visit(
-        &session,
-        &queue,
-        &args.messages,
-        args.limit,
-        async |message| {
+    if broker.is_kafka {
+        views = kafka::peek(&broker, (&queue, &args.messages), args.limit, cluster).await?;
+    } else {
+        let session = Session::open(&broker, cluster).await?;
+        let show = async |message: &Message| {
             views.push(message.view());
             Ok(())
-        },
-    );
-    visited.await?;
-    session.close().await?;
+        };
+        visit(&session, &queue, &args.messages, args.limit, show).await?;
+        session.close().await?;
+    }
     match args.messages.output {
         Some(format) => output::print_value(&Items { items: &views }, format)?,
         None if views.is_empty() => output::print(&format!("no such message in {queue}\n"))?,
@@ -77,16 +77,50 @@ struct Requeued {
 async fn requeue(args: &Requeue, cluster: &Cluster) -> Result<(), Failure> {
     let (broker, queue) = broker::find(&args.messages.queue, cluster).await?;
     let queue = dead_letter_queue(&queue);
-    let session = Session::open(&broker, cluster).await?;
+    let limit = args.limit.unwrap_or(u32::MAX);
+    let result = if broker.is_kafka {
+        let purpose = Purpose::Requeue {
+            to: broker::owner(&queue).to_owned(),
+        };
+        Requeued {
+            moved: kafka::remove(&broker, (&queue, &args.messages), (purpose, limit), cluster)
+                .await?,
+            queue: queue.clone(),
+            without_queue: BTreeMap::new(),
+        }
+    } else {
+        requeue_messages(&broker, (&queue, &args.messages), limit, cluster).await?
+    };
+    match args.messages.output {
+        Some(format) => output::print_value(&result, format)?,
+        None => output::print(&format!("moved {} messages out of {queue}\n", result.moved))?,
+    }
+    if result.without_queue.is_empty() {
+        return Ok(());
+    }
+    let names = result.without_queue.keys().cloned().collect::<Vec<_>>();
+    let count: u32 = result.without_queue.values().sum();
+    Err(Failure::Error(anyhow!(
+        "{count} messages stay in {queue}, because their queue does not exist: {}. Declare the queue, then try again",
+        names.join(", ")
+    )))
+}
+
+async fn requeue_messages(
+    broker: &Broker,
+    (queue, messages): (&str, &Messages),
+    limit: u32,
+    cluster: &Cluster,
+) -> anyhow::Result<Requeued> {
+    let session = Session::open(broker, cluster).await?;
     let mut result = Requeued {
-        queue: queue.clone(),
+        queue: queue.to_owned(),
         ..Requeued::default()
     };
-    let limit = args.limit.unwrap_or(u32::MAX);
-    let visited = visit(&session, &queue, &args.messages, limit, async |message| {
-        let origin = message.origin(&queue);
+    let visited = visit(&session, queue, messages, limit, async |message| {
+        let origin = message.origin(queue);
         match session
-            .publish(&origin, message.body(), message.for_requeue())
+            .publish(&origin, message.body(), message.for_requeue(&session.user))
             .await?
         {
             Published::Stored => {
@@ -103,19 +137,7 @@ async fn requeue(args: &Requeue, cluster: &Cluster) -> Result<(), Failure> {
         Err(error) => Err(error),
     };
     ended.with_context(|| format!("stopped after {} messages were moved", result.moved))?;
-    match args.messages.output {
-        Some(format) => output::print_value(&result, format)?,
-        None => output::print(&format!("moved {} messages out of {queue}\n", result.moved))?,
-    }
-    if result.without_queue.is_empty() {
-        return Ok(());
-    }
-    let names = result.without_queue.keys().cloned().collect::<Vec<_>>();
-    let count: u32 = result.without_queue.values().sum();
-    Err(Failure::Error(anyhow!(
-        "{count} messages stay in {queue}, because their queue does not exist: {}. Declare the queue, then try again",
-        names.join(", ")
-    )))
+    Ok(result)
 }
 
 /// Returns the dead-letter queue of a queue, or the queue itself if it is one.
@@ -139,21 +161,51 @@ async fn purge(args: &Purge, cluster: &Cluster) -> Result<(), Failure> {
         let message = "`--yes` is required to delete messages without a terminal";
         return Err(Failure::Unfit(message.to_owned()));
     }
-    let session = Session::open(&broker, cluster).await?;
+    let session = if broker.is_kafka {
+        None
+    } else {
+        Some(Session::open(&broker, cluster).await?)
+    };
     if !args.yes {
-        let waiting = session.waiting(&queue).await?;
+        let waiting = match &session {
+            Some(session) => session.waiting(&queue).await?,
+            None => kafka::records(&broker, &queue, cluster).await?,
+        };
         let which = match &args.messages.filter {
             Some(text) => format!("messages with '{text}' from"),
             None => "messages from".to_owned(),
         };
         if !crate::terminal::is_confirmed(&format!("Delete {which} {queue}, which has {waiting}?"))?
         {
-            return Ok(session.close().await?);
+            if let Some(session) = session {
+                session.close().await?;
+            }
+            return Ok(());
         }
     }
+    let (limit, messages) = (
+        args.limit.unwrap_or(u32::MAX),
+        (queue.as_str(), &args.messages),
+    );
+    let deleted = match session {
+        Some(session) => delete_messages(&session, messages, limit).await?,
+        None => kafka::remove(&broker, messages, (Purpose::Delete, limit), cluster).await?,
+    };
+    let queue = queue.as_str();
+    match args.messages.output {
+        Some(format) => output::print_value(&Purged { queue, deleted }, format)?,
+        None => output::print(&format!("deleted {deleted} messages from {queue}\n"))?,
+    }
+    Ok(())
+}
+
+async fn delete_messages(
+    session: &Session,
+    (queue, messages): (&str, &Messages),
+    limit: u32,
+) -> anyhow::Result<u32> {
     let mut deleted = 0;
-    let limit = args.limit.unwrap_or(u32::MAX);
-    let visited = visit(&session, &queue, &args.messages, limit, async |message| {
+    let visited = visit(session, queue, messages, limit, async |message| {
         message.remove().await?;
         deleted += 1;
         Ok(())
@@ -163,12 +215,7 @@ async fn purge(args: &Purge, cluster: &Cluster) -> Result<(), Failure> {
         Err(error) => Err(error),
     };
     ended.with_context(|| format!("stopped after {deleted} messages were deleted"))?;
-    let queue = queue.as_str();
-    match args.messages.output {
-        Some(format) => output::print_value(&Purged { queue, deleted }, format)?,
-        None => output::print(&format!("deleted {deleted} messages from {queue}\n"))?,
-    }
-    Ok(())
+    Ok(deleted)
 }
 
 /// Passes matching messages to `handle`, at most `limit`, and returns all messages to the queue that

@@ -90,6 +90,18 @@ pub struct ImageArgs {
     /// Image of the cache proxy
     #[arg(long = "cache-image", env = "ORLOP_CACHE_IMAGE", default_value = "")]
     pub cache: String,
+
+    /// Image of Kafka
+    #[arg(long = "kafka-image", env = "ORLOP_KAFKA_IMAGE", default_value = "")]
+    pub kafka: String,
+
+    /// Image of the agent, the worker and the API for Kafka
+    #[arg(
+        long = "kafka-runtime-image",
+        env = "ORLOP_KAFKA_RUNTIME_IMAGE",
+        default_value = ""
+    )]
+    pub kafka_runtime: String,
 }
 
 impl From<ImageArgs> for Images {
@@ -102,6 +114,8 @@ impl From<ImageArgs> for Images {
             worker,
             api,
             cache,
+            kafka,
+            kafka_runtime,
         } = args;
         Self {
             edge,
@@ -111,6 +125,8 @@ impl From<ImageArgs> for Images {
             worker,
             api,
             cache,
+            kafka,
+            kafka_runtime,
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Gauges that are computed when the metrics are read.
 
+mod pools;
 mod status;
 
 use std::{
@@ -17,7 +18,10 @@ use prometheus_client::{
 };
 
 use self::status::StatusGauges;
-pub(crate) use self::status::{Labels, labels_of};
+pub(crate) use self::{
+    pools::PoolGauges,
+    status::{Labels, labels_of},
+};
 use crate::{
     informers::{Informers, Queues},
     key::ObjectKey,
@@ -36,13 +40,6 @@ pub(crate) struct Gauges {
 struct PhaseLabels {
     kind: &'static str,
     phase: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct MessageLabels {
-    namespace: String,
-    broker: String,
-    queue: String,
 }
 
 impl Collector for Gauges {
@@ -112,22 +109,16 @@ impl Collector for Gauges {
 fn messages(
     brokers: &[Arc<BrokerTier>],
     list: fn(&BrokerTierStatus) -> &Vec<MessageCount>,
-) -> Vec<(MessageLabels, i64)> {
-    let of_broker = |broker: &Arc<BrokerTier>| {
-        let ObjectKey { namespace, name } = ObjectKey::of(&broker.metadata);
-        let counts = broker.status.as_ref().map(list).cloned();
-        let counts = counts.unwrap_or_default().into_iter();
-        let labelled = counts.map(move |MessageCount { queue, messages }| {
-            let labels = MessageLabels {
-                namespace: namespace.clone(),
-                broker: name.clone(),
-                queue,
-            };
-            (labels, messages)
-        });
-        labelled.collect::<Vec<_>>()
-    };
-    brokers.iter().flat_map(of_broker).collect()
+) -> Vec<(Labels, i64)> {
+    let mut samples = Vec::new();
+    for broker in brokers {
+        for MessageCount { queue, messages } in broker.status.iter().flat_map(list) {
+            let name = ObjectKey::of(&broker.metadata).name;
+            let labels = labels_of(&**broker, [("broker", name), ("queue", queue.clone())]);
+            samples.push((labels, *messages));
+        }
+    }
+    samples
 }
 
 /// Numbers of objects of one kind.

@@ -1,6 +1,8 @@
 //! A small HTTP/1 client for data services and checks. A connection sends one request after
 //! another.
 
+mod tls;
+
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use bytes::{Bytes, BytesMut};
 use http::{
@@ -15,7 +17,11 @@ use hyper::{
 use hyper_util::rt::TokioIo;
 use orlop_plan::ReadFailure;
 use serde_json::Value;
-use tokio::{net::TcpStream, task::JoinHandle};
+use tokio::{
+    io::{AsyncRead, AsyncWrite},
+    net::TcpStream,
+    task::JoinHandle,
+};
 
 /// Largest body. A broker describes a thousand queues in about one megabyte.
 const BODY_MAX: usize = 8 << 20;
@@ -48,9 +54,27 @@ impl Connection {
         port: u16,
         credentials: Option<(&str, &str)>,
     ) -> Result<Self, ReadFailure> {
-        let stream = TcpStream::connect((host, port))
-            .await
-            .map_err(|error| ReadFailure::Unreachable(format!("port {port}: {error}")))?;
+        Self::over(connect(host, port).await?, host, credentials).await
+    }
+
+    /// Like [`Self::open`], with TLS. `authority` has certificates in PEM that are trusted beside the
+    /// public ones.
+    pub(crate) async fn open_secure(
+        host: &str,
+        port: u16,
+        credentials: Option<(&str, &str)>,
+        authority: Option<&str>,
+    ) -> Result<Self, ReadFailure> {
+        let stream = tls::secure(connect(host, port).await?, host, authority).await;
+        let stream = stream.map_err(|error| ReadFailure::Unreachable(format!("TLS: {error}")))?;
+        Self::over(stream, host, credentials).await
+    }
+
+    async fn over(
+        stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+        host: &str,
+        credentials: Option<(&str, &str)>,
+    ) -> Result<Self, ReadFailure> {
         let (sender, connection) = http1::handshake(TokioIo::new(stream))
             .await
             .map_err(|error| unreachable(&error))?;
@@ -137,6 +161,11 @@ impl Connection {
         let (head, body) = response.map_err(|error| unreachable(&error))?.into_parts();
         Ok((head.status, body))
     }
+}
+
+async fn connect(host: &str, port: u16) -> Result<TcpStream, ReadFailure> {
+    let stream = TcpStream::connect((host, port)).await;
+    stream.map_err(|error| ReadFailure::Unreachable(format!("port {port}: {error}")))
 }
 
 fn unreachable(error: &hyper::Error) -> ReadFailure {

@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     Args, client,
     controller::{Context, Controller, HEARTBEAT_TIMEOUT},
-    gauges::Gauges,
+    gauges::{Gauges, PoolGauges},
     informers::Watches,
     kinds::Primary,
     lease::Election,
@@ -186,6 +186,10 @@ fn registry(context: &Context, statistics: &Statistics) -> Registry {
         queues: Arc::clone(&context.queues),
     };
     registry.register_collector(Box::new(gauges));
+    registry.register_collector(Box::new(PoolGauges {
+        informers: Arc::clone(&context.informers),
+        pollers: Arc::clone(&context.pollers),
+    }));
     registry.register_collector(Box::new(statistics.clone()));
     registry
 }

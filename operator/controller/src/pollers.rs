@@ -29,6 +29,11 @@ pub(crate) trait Poll: Source {
     /// Whether a reader that changes to another source keeps the snapshot of the old one.
     const KEEPS_SNAPSHOT: bool = false;
 
+    /// The pause after a poll of this source.
+    fn interval(&self) -> Duration {
+        Self::INTERVAL
+    }
+
     /// `last`: reading of the last successful poll.
     fn read(
         &self,
@@ -104,6 +109,11 @@ impl<S: Poll> PollersOf<S> {
         };
         poller.readers.insert(reader.clone());
         poller.snapshot.clone()
+    }
+
+    /// The snapshot of the source that the last pass of the reader has named.
+    pub(crate) fn last(&self, reader: &Reader) -> Option<Snapshot<S::Reading>> {
+        self.0.state().poller(reader)?.snapshot.clone()
     }
 
     /// The source that the last pass of the reader has named.
@@ -215,7 +225,7 @@ async fn run<S: Poll>(pollers: Arc<Shared<S>>, source: S, poll_now: Arc<Notify>)
         });
         pollers.store(&source, started, result);
         tokio::select! {
-            () = sleep(S::INTERVAL) => (),
+            () = sleep(source.interval()) => (),
             () = poll_now.notified() => (),
         }
     }

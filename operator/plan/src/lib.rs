@@ -33,7 +33,8 @@ pub use self::{
     kinds::{
         broker::{
             self,
-            protocol::{RabbitMqSource, RabbitMqTask},
+            kafka::protocol::{KafkaReading, KafkaSource, KafkaTask},
+            rabbitmq::protocol::{ExternalAccess, RabbitMqSource, RabbitMqTask},
         },
         cache::{
             self,
@@ -72,6 +73,9 @@ pub struct Images {
     pub worker: String,
     pub api: String,
     pub cache: String,
+    pub kafka: String,
+    /// The agent, the worker and the API with a Kafka client.
+    pub kafka_runtime: String,
 }
 
 impl Images {
@@ -87,6 +91,8 @@ impl Images {
             worker: image("worker"),
             api: image("api"),
             cache: image("cache"),
+            kafka: image("kafka"),
+            kafka_runtime: image("kafka-runtime"),
         }
     }
 }

@@ -14,6 +14,7 @@ macro_rules! for_each_protocol {
     ($with:ident) => {
         $with! {
             checks { source: ChecksSource, }
+            kafka { source: KafkaSource, command: Kafka(KafkaTask), }
             postgres { source: PostgresSource, command: Postgres(PostgresTask), statistics: Databases, }
             rabbitmq { source: RabbitMqSource, command: RabbitMq(RabbitMqTask), }
             valkey { source: ValkeySource, command: Valkey(ValkeyTask), statistics: Nodes, }

@@ -11,6 +11,8 @@ use orlop_contract::{
 use orlop_telemetry::logs;
 use thiserror::Error;
 
+use crate::events::{Broker, BrokerError, RabbitMq};
+
 /// Serves declared types with REST and GraphQL, and stores their objects in PostgreSQL.
 // Does not implement Debug because URLs contain passwords.
 #[derive(Parser)]
@@ -40,6 +42,9 @@ pub struct Args {
     /// URL of the broker: `amqp://user:password@host:port/vhost`.
     #[arg(long, env = api::AMQP_URL, hide_env_values = true)]
     pub amqp_url: Option<String>,
+    /// Certificates in PEM that are trusted for `amqps://` beside the public ones.
+    #[arg(long, env = orlop_contract::queue::AUTHORITY_VARIABLE, hide_env_values = true)]
+    pub amqp_ca: Option<String>,
     /// URL of the CDN's endpoint that purges by surrogate keys.
     #[arg(long, env = api::PURGE_URL, hide_env_values = true)]
     pub purge_url: Option<String>,
@@ -70,7 +75,6 @@ pub struct Addresses {
     pub database_read: Option<String>,
     pub redis_url: Option<String>,
     pub redis_nodes: Option<String>,
-    pub amqp_url: Option<String>,
     pub purge_url: Option<String>,
     pub purge_token: Option<String>,
     pub administrator: Option<Administrator>,
@@ -84,6 +88,17 @@ pub struct Administrator {
 }
 
 impl Args {
+    /// The RabbitMQ for events, if there is one.
+    ///
+    /// # Errors
+    /// If its URL is not valid.
+    pub fn broker(&self) -> Result<Option<Box<dyn Broker>>, BrokerError> {
+        let Some(url) = &self.amqp_url else {
+            return Ok(None);
+        };
+        Ok(Some(Box::new(RabbitMq::new(url, self.amqp_ca.clone())?)))
+    }
+
     #[must_use]
     pub fn addresses(&self) -> Addresses {
         let email = self.administrator_email.clone();
@@ -96,7 +111,6 @@ impl Args {
             database_read: self.database_read_url.clone(),
             redis_url: self.redis_url.clone(),
             redis_nodes: self.redis_nodes.clone(),
-            amqp_url: self.amqp_url.clone(),
             purge_url: self.purge_url.clone(),
             purge_token: self.purge_token.clone(),
         }

@@ -16,7 +16,7 @@ use crate::{
     cache::{self, Cache},
     cdn::{self, Purger},
     config::{Addresses, Administrator, Config},
-    events::{self, Relay},
+    events::{self, Broker, Relay},
     graphql::Graphql,
     http::{self, Api, Components},
     limits::Limiter,
@@ -113,7 +113,11 @@ impl Service {
     ///
     /// # Errors
     /// If a port is in use or a URL is not valid.
-    pub async fn bind(config: Config, addresses: &Addresses) -> anyhow::Result<Self> {
+    pub async fn bind(
+        config: Config,
+        addresses: &Addresses,
+        broker: Option<Box<dyn Broker>>,
+    ) -> anyhow::Result<Self> {
         let mut registry = Registry::default();
         build::register(&mut registry, "orlop-api", env!("CARGO_PKG_VERSION"));
         process::register(&mut registry);
@@ -123,7 +127,7 @@ impl Service {
         let servers = Arc::new(Servers::new(&config, addresses, &mut registry)?);
         let background = pool::primary(&addresses.database, settings, BACKGROUND_CONNECTIONS)?;
         let cache = create_cache(&config, addresses, &mut registry)?;
-        let relay = create_relay(&config, addresses, &background, &mut registry)?;
+        let relay = create_relay(&config, broker, &background, &mut registry)?;
         let purger = create_purger(&config, addresses, &mut registry)?;
 
         let health = Health::default();
@@ -294,11 +298,11 @@ fn cache_address(addresses: &Addresses) -> Result<Option<cache::Address>, cache:
 
 fn create_relay(
     config: &Config,
-    addresses: &Addresses,
+    broker: Option<Box<dyn Broker>>,
     database: &Pool,
     registry: &mut Registry,
 ) -> anyhow::Result<Option<Relay>> {
-    let Some(broker) = addresses.amqp_url.as_deref() else {
+    let Some(broker) = broker else {
         let has_events = config
             .model
             .entities()
@@ -311,7 +315,7 @@ fn create_relay(
         return Ok(None);
     };
     let metrics = events::Metrics::register(registry);
-    Ok(Some(Relay::new(database.clone(), broker, metrics)?))
+    Ok(Some(Relay::new(database.clone(), broker, metrics)))
 }
 
 fn create_purger(

@@ -7,6 +7,7 @@ pub mod address;
 pub mod api;
 pub mod cache;
 pub mod duration;
+pub mod kafka;
 pub mod postgres;
 pub mod queue;
 pub mod types;

@@ -13,12 +13,20 @@ pub const VHOST: &str = "orlop";
 /// User with all permissions. Only the operator uses it.
 pub const ADMIN_USER: &str = "orlop-admin";
 
-/// User of applications. It can publish and consume, but not declare or delete.
+/// User of applications. It has all permissions in the virtual host, and none beyond it.
 pub const APP_USER: &str = "app";
 
 pub const AMQP_PORT: u16 = 5672;
 pub const MANAGEMENT_PORT: u16 = 15672;
 pub const PROMETHEUS_PORT: u16 = 15692;
+
+/// Environment variable with further certificate authorities for `amqps://`, in PEM.
+pub const AUTHORITY_VARIABLE: &str = "AMQP_CA";
+
+/// Priority of a message that has none. RabbitMQ delivers higher numbers first.
+pub const DEFAULT_PRIORITY: u8 = 4;
+/// Highest priority of a quorum queue. Higher numbers count as this one.
+pub const PRIORITY_MAX: u8 = 31;
 
 /// Largest number of attempts. Each attempt except the last can need a retry queue of its own.
 pub const ATTEMPTS_MAX: u32 = 20;

@@ -38,6 +38,12 @@ pub const MESSAGE_ID_REQUEST_HEADER: &str = "orlop-message-id";
 /// Request header: name of the queue.
 pub const QUEUE_REQUEST_HEADER: &str = "orlop-queue";
 
+/// Request header: key of a Kafka record. Absent if it has none, or one that HTTP does not allow.
+pub const KEY_REQUEST_HEADER: &str = "orlop-key";
+
+/// Environment variable with the consumer group of the workers of a Kafka topic.
+pub const GROUP_VARIABLE: &str = "KAFKA_GROUP_ID";
+
 /// Largest prefetch count with which a worker can finish each message within
 /// [`DELIVERY_TIME_MAX`], even if every attempt lasts until `handler_timeout`.
 #[must_use]
@@ -49,6 +55,9 @@ pub fn prefetch_limit(concurrency: u16, handler_timeout: Duration) -> u16 {
 }
 
 /// Configuration of a worker: one queue and the handler of its jobs.
+///
+/// For Kafka the queues are topics. A failed job waits in its worker, so only the delays of the retry
+/// queues are used, and `prefetch` is not.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct WorkerConfig {

@@ -3,21 +3,32 @@
 use std::{net::SocketAddr, path::PathBuf};
 
 use clap::Parser;
-use orlop_contract::{HEALTH_PORT, worker};
+use orlop_contract::{HEALTH_PORT, queue, worker};
 use orlop_telemetry::logs;
 
 /// Takes jobs from a queue and posts each job to a handler.
 #[derive(Clone, Debug, Parser)]
 #[command(name = "orlop-worker", version)]
 pub struct Args {
-    /// Configuration, a JSON file
-    #[arg(long, default_value = worker::CONFIG_PATH, env = "ORLOP_WORKER_CONFIG")]
-    pub config: PathBuf,
-
-    /// URL of the broker, amqp://user:password@host:port/vhost
+    /// URL of the broker, amqp://user:password@host:port/vhost or the same with amqps
     // The help text must not show the value, because it contains a password.
     #[arg(long, env = worker::AMQP_URL_VARIABLE, hide_env_values = true)]
     pub amqp_url: String,
+
+    /// Certificates in PEM that are trusted for amqps:// beside the public ones
+    #[arg(long, env = queue::AUTHORITY_VARIABLE, hide_env_values = true)]
+    pub amqp_ca: Option<String>,
+
+    #[command(flatten)]
+    pub worker: WorkerArgs,
+}
+
+/// The arguments that do not depend on the kind of broker.
+#[derive(Clone, Debug, clap::Args)]
+pub struct WorkerArgs {
+    /// Configuration, a JSON file
+    #[arg(long, default_value = worker::CONFIG_PATH, env = "ORLOP_WORKER_CONFIG")]
+    pub config: PathBuf,
 
     /// Address on which health, metrics and statistics are served
     #[arg(long, env = "ORLOP_HTTP_ADDRESS", default_value_t = SocketAddr::from(([0, 0, 0, 0], HEALTH_PORT)))]

@@ -8,10 +8,10 @@ const FIRST: Duration = Duration::from_millis(100);
 /// than a few dozen connections per second.
 const MAX: Duration = Duration::from_secs(3);
 
-/// Waiting times that double up to [`MAX`]. Up to half of each is left out at random, so that
+/// Waiting times that double up to three seconds. Up to half of each is left out at random, so that
 /// workers do not connect at the same time.
 #[derive(Debug)]
-pub(crate) struct Backoff {
+pub struct Backoff {
     next: Duration,
 }
 
@@ -22,7 +22,8 @@ impl Default for Backoff {
 }
 
 impl Backoff {
-    pub(crate) fn next(&mut self) -> Duration {
+    #[expect(clippy::should_implement_trait, reason = "it never ends")]
+    pub fn next(&mut self) -> Duration {
         let longest = self.next;
         self.next = (longest * 2).min(MAX);
         rand::random_range(longest / 2..=longest)

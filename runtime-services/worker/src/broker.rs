@@ -13,13 +13,15 @@ use futures::{StreamExt as _, stream::BoxStream};
 use lapin::{
     AsyncTcpStream, Channel, Connection, ConnectionProperties, ErrorKind, Event,
     protocol::{AMQPErrorKind, AMQPHardError, AMQPSoftError},
-    tcp::AMQPUriTcpExt as _,
-    uri::AMQPUri,
+    tcp::{AMQPUriTcpExt as _, TLSConfig},
+    uri::{AMQPScheme, AMQPUri},
 };
 use orlop_contract::worker::{BrokerError, BrokerErrorKind};
 use rustix::net::sockopt;
 use thiserror::Error;
 use tokio::time::timeout;
+
+use crate::config::RabbitMq;
 
 /// Time limit for a connection with its AMQP handshake. A broker under load answers late.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -122,10 +124,11 @@ pub(crate) struct BrokerConnection {
 
 impl BrokerConnection {
     /// Connects. RabbitMQ shows `name` in its list of connections.
-    pub(crate) async fn open(uri: &AMQPUri, name: &str) -> Result<Self, SessionError> {
-        let address = format!("{}:{}", uri.authority.host, uri.authority.port);
+    pub(crate) async fn open(broker: &RabbitMq, name: &str) -> Result<Self, SessionError> {
+        let server = &broker.uri.authority;
+        let address = format!("{}:{}", server.host, server.port);
         let socket = Socket::default();
-        match timeout(CONNECT_TIMEOUT, handshake(uri, name, socket.clone())).await {
+        match timeout(CONNECT_TIMEOUT, handshake(broker, name, socket.clone())).await {
             Ok(Ok(connection)) => Ok(Self { connection, socket }),
             Ok(Err(source)) => Err(SessionError::Connect { address, source }),
             Err(_) => {
@@ -160,21 +163,35 @@ impl Drop for BrokerConnection {
     }
 }
 
-async fn handshake(uri: &AMQPUri, name: &str, socket: Socket) -> Result<Connection, lapin::Error> {
+async fn handshake(
+    broker: &RabbitMq,
+    name: &str,
+    socket: Socket,
+) -> Result<Connection, lapin::Error> {
     let properties = ConnectionProperties::default().with_connection_name(name.into());
     let runtime = lapin::runtime::default_runtime()?;
     // The closure gets the same runtime, but of a generic type.
     let known_runtime = runtime.clone();
-    let connect = async move |uri: AMQPUri, _| {
+    let authority = broker.authority.clone();
+    let connect = async move |mut uri: AMQPUri, _| {
+        // The socket is only accessible before TLS starts.
+        let scheme = std::mem::replace(&mut uri.scheme, AMQPScheme::AMQP);
         let stream = uri.connect_async(&known_runtime).await?;
         if let AsyncTcpStream::Plain(stream) = &stream {
             let stream = stream.get_ref().as_fd();
             set_keep_alive(stream)?;
             socket.set(stream)?;
         }
-        Ok(stream)
+        let tls = TLSConfig {
+            identity: None,
+            cert_chain: authority.as_deref(),
+        };
+        Ok(match scheme {
+            AMQPScheme::AMQP => stream,
+            AMQPScheme::AMQPS => stream.into_tls(&uri.authority.host, tls).await?,
+        })
     };
-    Connection::connector(uri.clone(), runtime, connect, properties).await
+    Connection::connector(broker.uri.clone(), runtime, connect, properties).await
 }
 
 fn set_keep_alive(socket: BorrowedFd<'_>) -> io::Result<()> {

@@ -3,10 +3,7 @@
 use std::{fmt::Display, ops::RangeInclusive, path::Path, time::Duration};
 
 use http::Uri;
-use lapin::{
-    types::ShortString,
-    uri::{AMQPScheme, AMQPUri},
-};
+use lapin::{types::ShortString, uri::AMQPUri};
 use orlop_contract::{
     queue::ATTEMPTS_MAX,
     worker::{
@@ -32,7 +29,6 @@ const HTTP_PORT: u16 = 80;
 /// Validated configuration of the worker.
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
-    pub(crate) broker: AMQPUri,
     pub(crate) queue: ShortString,
     pub(crate) dead_queue: ShortString,
     pub(crate) concurrency: usize,
@@ -41,6 +37,27 @@ pub(crate) struct Settings {
     pub(crate) handler: HandlerSettings,
     pub(crate) retry_schedule: RetrySchedule,
     pub(crate) drain: Duration,
+}
+
+/// Address and credentials of a RabbitMQ.
+#[derive(Clone, Debug)]
+pub struct RabbitMq {
+    pub(crate) uri: AMQPUri,
+    /// Certificates in PEM that are trusted beside the public ones.
+    pub(crate) authority: Option<String>,
+}
+
+impl RabbitMq {
+    /// # Errors
+    /// When the URL is invalid. The error does not contain it, because it contains a password.
+    pub fn new(url: &str, authority: Option<String>) -> Result<Self, ConfigError> {
+        let Ok(mut uri) = url.parse::<AMQPUri>() else {
+            return invalid("AMQP_URL", "must be amqp://user:password@host:port/vhost");
+        };
+        uri.query.heartbeat.get_or_insert(HEARTBEAT_SECS);
+        uri.query.frame_max.get_or_insert(FRAME_MAX);
+        Ok(Self { uri, authority })
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -67,13 +84,12 @@ pub enum ConfigError {
 }
 
 impl Settings {
-    /// Reads and validates the configuration file. No error contains `broker`, the URL of the
-    /// broker, because it contains a password.
-    pub(crate) fn read(path: &Path, broker: &str) -> Result<Self, ConfigError> {
-        Self::validate(program::read_config(path)?, broker)
+    /// Reads and validates the configuration file.
+    pub(crate) fn read(path: &Path) -> Result<Self, ConfigError> {
+        Self::validate(program::read_config(path)?)
     }
 
-    fn validate(config: WorkerConfig, broker: &str) -> Result<Self, ConfigError> {
+    fn validate(config: WorkerConfig) -> Result<Self, ConfigError> {
         let WorkerConfig {
             queue,
             dead_queue,
@@ -87,7 +103,6 @@ impl Settings {
         within("prefetch", prefetch, concurrency..=PREFETCH_MAX)?;
         let handler = handler_settings(&handler)?;
         Ok(Self {
-            broker: broker_uri(broker)?,
             queue: queue_name("queue", queue)?,
             dead_queue: queue_name("deadQueue", dead_queue)?,
             concurrency: concurrency.into(),
@@ -129,19 +144,6 @@ fn retry_schedule(retry: worker::Retry) -> Result<RetrySchedule, ConfigError> {
         max_backoff: max_backoff_millis
             .map_or(DEFAULT_MAX_BACKOFF.max(longest_delay), Duration::from),
     })
-}
-
-fn broker_uri(text: &str) -> Result<AMQPUri, ConfigError> {
-    const FIELD: &str = "AMQP_URL";
-    let Ok(mut uri) = text.parse::<AMQPUri>() else {
-        return invalid(FIELD, "must be amqp://user:password@host:port/vhost");
-    };
-    if uri.scheme != AMQPScheme::AMQP {
-        return invalid(FIELD, "must start with amqp://, TLS is not supported");
-    }
-    uri.query.heartbeat.get_or_insert(HEARTBEAT_SECS);
-    uri.query.frame_max.get_or_insert(FRAME_MAX);
-    Ok(uri)
 }
 
 fn handler_settings(handler: &HttpHandler) -> Result<HandlerSettings, ConfigError> {
@@ -224,7 +226,7 @@ pub(crate) mod tests {
         let mut config = config();
         let Handler::Http(http) = &mut config.handler;
         handler_url.clone_into(&mut http.url);
-        Settings::validate(config, BROKER).unwrap()
+        Settings::validate(config).unwrap()
     }
 
     fn retry_queue(number: usize, delay: u64) -> worker::RetryQueue {
@@ -234,16 +236,17 @@ pub(crate) mod tests {
         }
     }
 
-    fn refusal(config: WorkerConfig, broker: &str) -> String {
-        Settings::validate(config, broker).unwrap_err().to_string()
+    fn refusal(config: WorkerConfig) -> String {
+        Settings::validate(config).unwrap_err().to_string()
     }
 
     #[test]
     fn a_valid_configuration_gets_connection_limits() {
-        let settings = Settings::validate(config(), BROKER).unwrap();
-        assert_eq!(settings.broker.vhost, "orlop");
-        assert_eq!(settings.broker.query.heartbeat, Some(HEARTBEAT_SECS));
-        assert_eq!(settings.broker.query.frame_max, Some(FRAME_MAX));
+        let settings = Settings::validate(config()).unwrap();
+        let broker = RabbitMq::new(BROKER, None).unwrap();
+        assert_eq!(broker.uri.vhost, "orlop");
+        assert_eq!(broker.uri.query.heartbeat, Some(HEARTBEAT_SECS));
+        assert_eq!(broker.uri.query.frame_max, Some(FRAME_MAX));
         assert_eq!(settings.retry_schedule.queues.len(), 2);
         assert_eq!(settings.handler.address, "mailer:3000");
     }
@@ -254,7 +257,7 @@ pub(crate) mod tests {
         (config.concurrency, config.prefetch) = (1, 8);
         let Handler::Http(http) = &mut config.handler;
         http.timeout_millis = Millis(300_000);
-        assert_eq!(Settings::validate(config, BROKER).unwrap().prefetch, 4);
+        assert_eq!(Settings::validate(config).unwrap().prefetch, 4);
     }
 
     #[test]
@@ -263,7 +266,7 @@ pub(crate) mod tests {
             let mut config = config();
             config.retry.max_backoff_millis = max_backoff.map(Millis);
             config.retry.queues[1].delay_millis = Millis(longest_delay);
-            let settings = Settings::validate(config, BROKER).unwrap();
+            let settings = Settings::validate(config).unwrap();
             settings.retry_schedule.max_backoff.as_secs()
         };
         assert_eq!(limit(Some(30_000), 4_000), 30);
@@ -318,14 +321,14 @@ pub(crate) mod tests {
         for (change, expected) in cases {
             let mut config = config();
             change(&mut config);
-            assert_eq!(refusal(config, BROKER), expected);
+            assert_eq!(refusal(config), expected);
         }
     }
 
     #[test]
     fn an_invalid_broker_url_is_refused_without_its_password() {
-        for broker in ["amqps://app:secret@broker/orlop", "secret", ""] {
-            let message = refusal(config(), broker);
+        for broker in ["http://app:secret@broker/orlop", "secret", ""] {
+            let message = RabbitMq::new(broker, None).unwrap_err().to_string();
             assert!(message.starts_with("invalid AMQP_URL: must "), "{message}");
             assert!(!message.contains("secret"), "{message}");
         }
@@ -333,9 +336,9 @@ pub(crate) mod tests {
 
     #[test]
     fn a_missing_file_and_a_file_without_json_are_named() {
-        let missing = Settings::read(Path::new("/nowhere/worker.json"), BROKER).unwrap_err();
+        let missing = Settings::read(Path::new("/nowhere/worker.json")).unwrap_err();
         assert_eq!(missing.to_string(), "failed to read /nowhere/worker.json");
-        let other = Settings::read(Path::new("/proc/self/status"), BROKER).unwrap_err();
+        let other = Settings::read(Path::new("/proc/self/status")).unwrap_err();
         let is_parse_error = matches!(other, ConfigError::File(ConfigFileError::Parse { .. }));
         assert!(is_parse_error, "{other}");
     }

@@ -9,7 +9,7 @@ use tracing::Instrument as _;
 
 use crate::{
     config::Settings,
-    handler::Handler,
+    handler::{Handler, Job},
     history::{History, IsDone},
     message::Message,
     retry::{Failure, Outcome},
@@ -24,7 +24,7 @@ pub(crate) struct Dispatcher {
     settings: Arc<Settings>,
     stats: Arc<Stats>,
     /// Requests of an earlier session count towards the concurrency.
-    requests: Semaphore,
+    pub(crate) requests: Semaphore,
 }
 
 impl Dispatcher {
@@ -53,7 +53,7 @@ impl Dispatcher {
         let request = async move {
             // The semaphore is never closed.
             let _permit = dispatcher.requests.acquire().await;
-            let outcome = dispatcher.send(&message).await;
+            let outcome = dispatcher.send(message.job(), message.attempt()).await;
             *is_done = outcome == Outcome::Done;
             outcome
         };
@@ -65,10 +65,10 @@ impl Dispatcher {
     }
 
     /// Sends one request and records its result.
-    async fn send(&self, message: &Message) -> Outcome {
+    pub(crate) async fn send(&self, job: Job, attempt: u32) -> Outcome {
         let began = Instant::now();
-        let span = message.trace().map(|parent| parent.child(Kind::Consumer));
-        let outcome = self.handler.attempt(message, message.attempt()).await;
+        let span = job.trace().map(|parent| parent.child(Kind::Consumer));
+        let outcome = self.handler.attempt(job, attempt).await;
         if let Some(span) = span {
             let queue = self.settings.queue.as_str();
             let details = Details {

@@ -25,11 +25,12 @@ use orlop_contract::{
     queue::DeadReason,
     worker::{ATTEMPT_REQUEST_HEADER, MESSAGE_ID_REQUEST_HEADER, QUEUE_REQUEST_HEADER},
 };
+use orlop_telemetry::trace::Context;
 use tokio::{net::TcpStream, time::timeout};
 
 use crate::{
     config::{HandlerSettings, Settings},
-    message::{Message, remaining, truncated},
+    message::{remaining, truncated},
     retry::{Failure, NextAttempt, Outcome, Refusal},
 };
 
@@ -56,6 +57,46 @@ const GATEWAY_ERROR_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// Headers of the W3C Trace Context, passed on unchanged.
 const TRACE_HEADERS: [&str; 2] = ["traceparent", "tracestate"];
+
+/// What the handler gets of a message, from any kind of broker.
+#[derive(Clone, Debug)]
+pub struct Job {
+    body: Bytes,
+    headers: HeaderMap,
+}
+
+impl Job {
+    /// `header` returns the value of a header of the message. `encoding` is passed on only if it is
+    /// a content coding of HTTP, because some publishers put a character set there.
+    pub fn new<'a>(
+        body: Bytes,
+        id: Option<&[u8]>,
+        content_type: Option<&[u8]>,
+        encoding: Option<&[u8]>,
+        header: impl Fn(&str) -> Option<&'a [u8]>,
+    ) -> Self {
+        let mut codings = [&b"br"[..], b"deflate", b"gzip", b"zstd"].into_iter();
+        let coding = encoding.and_then(|it| codings.find(|known| known.eq_ignore_ascii_case(it)));
+        let mut headers = HeaderMap::new();
+        insert(&mut headers, CONTENT_TYPE, content_type);
+        insert(&mut headers, CONTENT_ENCODING, coding);
+        let job = Self { body, headers }.with_header(MESSAGE_ID_REQUEST_HEADER, id);
+        let names = TRACE_HEADERS.into_iter();
+        names.fold(job, |job, name| job.with_header(name, header(name)))
+    }
+
+    /// Adds a header with a name in lowercase. A value that HTTP does not allow is left out.
+    #[must_use]
+    pub fn with_header(mut self, name: &'static str, value: Option<&[u8]>) -> Self {
+        insert(&mut self.headers, HeaderName::from_static(name), value);
+        self
+    }
+
+    /// Trace of the publisher.
+    pub(crate) fn trace(&self) -> Option<Context> {
+        Context::parse(self.headers.get(TRACE_HEADERS[0])?.to_str().ok()?)
+    }
+}
 
 #[derive(Clone, Debug)]
 pub(crate) struct Handler {
@@ -84,9 +125,9 @@ impl Handler {
     }
 
     /// Posts the job and interprets the answer. `attempt` is counted from 1.
-    pub(crate) async fn attempt(&self, message: &Message, attempt: u32) -> Outcome {
+    pub(crate) async fn attempt(&self, job: Job, attempt: u32) -> Outcome {
         let limit = self.settings.timeout;
-        let mut request = self.request(message, attempt);
+        let mut request = self.request(job, attempt);
         let connection = capture_connection(&mut request);
         let began = Instant::now();
         let answered = timeout(limit, self.exchange(request)).await;
@@ -133,24 +174,15 @@ impl Handler {
         format!("the handler at {address} cannot be reached: {cause}")
     }
 
-    fn request(&self, message: &Message, attempt: u32) -> Request<Full<Bytes>> {
-        let mut request = Request::new(Full::new(message.body.clone()));
+    fn request(&self, job: Job, attempt: u32) -> Request<Full<Bytes>> {
+        let mut request = Request::new(Full::new(job.body));
+        *request.headers_mut() = job.headers;
         *request.method_mut() = Method::POST;
         *request.uri_mut() = self.settings.url.clone();
         let headers = request.headers_mut();
         headers.insert(ATTEMPT_REQUEST_HEADER, attempt.into());
         let queue = HeaderName::from_static(QUEUE_REQUEST_HEADER);
         insert(headers, queue, Some(self.queue.as_str().as_bytes()));
-        let content_type = message.content_type().map(str::as_bytes);
-        insert(headers, CONTENT_TYPE, content_type);
-        let coding = message.content_coding().map(str::as_bytes);
-        insert(headers, CONTENT_ENCODING, coding);
-        let id = HeaderName::from_static(MESSAGE_ID_REQUEST_HEADER);
-        insert(headers, id, message.id().map(str::as_bytes));
-        for name in TRACE_HEADERS {
-            let value = message.text_header(name);
-            insert(headers, HeaderName::from_static(name), value);
-        }
         request
     }
 
@@ -387,7 +419,7 @@ mod tests {
         let handler = Handler::new(&settings(&url));
         assert_eq!(handler.connect().await, Ok(()));
         drop(listener);
-        let Outcome::Unreachable(reason) = handler.attempt(&message(&[]), 1).await else {
+        let Outcome::Unreachable(reason) = handler.attempt(message(&[]).job(), 1).await else {
             panic!("nothing listens at {url}");
         };
         assert!(
@@ -406,7 +438,7 @@ mod tests {
             connection.read_u8().await.unwrap();
         });
         let handler = Handler::new(&settings(&url));
-        let Outcome::Failed(failure) = handler.attempt(&message(&[]), 1).await else {
+        let Outcome::Failed(failure) = handler.attempt(message(&[]).job(), 1).await else {
             panic!("the server closes the connection without an answer");
         };
         assert!(failure.outcome_unknown);

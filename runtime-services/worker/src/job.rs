@@ -134,7 +134,8 @@ impl JobRunner {
         match settings.retry_schedule.destination(failure, attempt) {
             Destination::RetryQueue(queue) => {
                 let properties = message.for_retry(attempt);
-                self.publish(message, queue, properties, End::Retried).await
+                self.publish(message, &queue.name, properties, End::Retried)
+                    .await
             }
             Destination::DeadLetterQueue(reason) => {
                 tracing::warn!(reason = reason.as_str(), "job is a dead letter");

@@ -12,9 +12,12 @@
 //! A message is acknowledged only after its job is done or the broker has confirmed its copy. So
 //! every job is done at least once. A worker does not repeat its own jobs after a lost connection.
 //! A handler that must never do a job twice compares message ids.
+//!
+//! The Kafka runtime uses the parts that do not depend on RabbitMQ: [`Worker`] and [`Jobs`].
 
 mod acks;
 mod args;
+mod backlog;
 mod backoff;
 mod broker;
 mod config;
@@ -22,6 +25,7 @@ mod dispatcher;
 mod drain;
 mod handler;
 mod history;
+mod in_place;
 mod intake;
 mod job;
 mod message;
@@ -31,7 +35,7 @@ mod session;
 mod stats;
 mod throttle;
 
-use std::{net::SocketAddr, sync::Arc};
+use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use axum::{Json, Router, extract::State, routing::get};
 use orlop_contract::worker::{STATS_PATH, WorkerStats};
@@ -39,16 +43,20 @@ use orlop_telemetry::{Health, Server, build, process};
 use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
 
-pub use crate::{args::Args, config::ConfigError};
-use crate::{
-    backoff::Backoff, broker::SessionError, config::Settings, dispatcher::Dispatcher,
-    session::Session, stats::Stats,
+pub use crate::{
+    args::{Args, WorkerArgs},
+    backoff::Backoff,
+    config::{ConfigError, RabbitMq},
+    handler::Job,
+    in_place::Finished,
+    stats::Stats,
 };
+use crate::{broker::SessionError, config::Settings, dispatcher::Dispatcher, session::Session};
 
 /// A configured worker.
 #[derive(Debug)]
 pub struct Worker {
-    consumer: QueueConsumer,
+    jobs: Jobs,
     health: Health,
     registry: Registry,
     http_address: SocketAddr,
@@ -59,8 +67,8 @@ impl Worker {
     ///
     /// # Errors
     /// When the configuration is invalid.
-    pub fn new(args: &Args) -> Result<Self, ConfigError> {
-        let settings = Settings::read(&args.config, &args.amqp_url)?;
+    pub fn new(args: &WorkerArgs) -> Result<Self, ConfigError> {
+        let settings = Settings::read(&args.config)?;
         let health = Health::default();
         let mut registry = Registry::default();
         build::register(&mut registry, "orlop-worker", env!("CARGO_PKG_VERSION"));
@@ -69,7 +77,7 @@ impl Worker {
         let stats = Arc::new(Stats::new(&mut registry, health.clone()));
         let dispatcher = Dispatcher::new(Arc::clone(&settings), Arc::clone(&stats));
         Ok(Self {
-            consumer: QueueConsumer {
+            jobs: Jobs {
                 settings,
                 dispatcher: Arc::new(dispatcher),
                 stats,
@@ -80,23 +88,25 @@ impl Worker {
         })
     }
 
-    /// Runs jobs until `stop` is cancelled, and then drains. Serves health, metrics and statistics
-    /// during this time.
+    /// Serves health, metrics and statistics while `consume` takes jobs from a broker.
     ///
     /// # Errors
-    /// When the HTTP server fails. Errors of the broker appear in the statistics, and the worker
+    /// When the HTTP server or `consume` fails. Errors of the broker appear in the statistics, and the worker
     /// connects again.
-    pub async fn run(self, stop: CancellationToken) -> anyhow::Result<()> {
+    pub async fn run(
+        self,
+        consume: impl AsyncFnOnce(Jobs) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
         let routes = Router::new()
             .route(STATS_PATH, get(stats))
-            .with_state(Arc::clone(&self.consumer.stats));
+            .with_state(Arc::clone(&self.jobs.stats));
         let server = Server::bind(self.http_address, self.health, self.registry)
             .await?
             .with_routes(routes);
         tokio::select! {
             // The server needs no graceful end, because its answers are not needed any more.
             ended = server.run(CancellationToken::new()) => ended?,
-            () = self.consumer.run(stop) => (),
+            ended = consume(self.jobs) => ended?,
         }
         Ok(())
     }
@@ -106,23 +116,39 @@ async fn stats(State(stats): State<Arc<Stats>>) -> Json<WorkerStats> {
     Json(stats.snapshot())
 }
 
-/// Keeps a session with the broker open.
+/// The handler of a worker's jobs, with its settings and statistics.
 #[derive(Debug)]
-struct QueueConsumer {
+pub struct Jobs {
     settings: Arc<Settings>,
     dispatcher: Arc<Dispatcher>,
     stats: Arc<Stats>,
 }
 
-impl QueueConsumer {
-    /// Opens one session after the other until one is drained.
-    async fn run(&self, stop: CancellationToken) {
+impl Jobs {
+    /// Names of the queue of the jobs and of the queue of their dead letters.
+    pub fn queues(&self) -> (&str, &str) {
+        let settings = &self.settings;
+        (settings.queue.as_str(), settings.dead_queue.as_str())
+    }
+
+    /// Time for running jobs after SIGTERM.
+    pub fn drain(&self) -> Duration {
+        self.settings.drain
+    }
+
+    pub fn stats(&self) -> &Stats {
+        &self.stats
+    }
+
+    /// Runs jobs of a RabbitMQ until `stop` is cancelled, and then drains. Opens one session after
+    /// the other until one is drained.
+    pub async fn consume(&self, broker: &RabbitMq, stop: CancellationToken) {
         let mut backoff = Backoff::default();
         let mut last_error = None;
         let mut is_isolating = false;
         loop {
             let opened = tokio::select! {
-                opened = self.open(&stop, is_isolating) => opened,
+                opened = self.open(broker, &stop, is_isolating) => opened,
                 () = stop.cancelled() => return,
             };
             let ended = match opened {
@@ -154,10 +180,12 @@ impl QueueConsumer {
 
     async fn open(
         &self,
+        broker: &RabbitMq,
         stop: &CancellationToken,
         is_isolating: bool,
     ) -> Result<Session, SessionError> {
         Session::open(
+            broker,
             Arc::clone(&self.settings),
             Arc::clone(&self.dispatcher),
             Arc::clone(&self.stats),

@@ -11,15 +11,15 @@ use lapin::{
 };
 use orlop_contract::{
     queue::{
-        ATTEMPT_HEADER, DEAD_ERROR_HEADER, DEAD_ERROR_MAX, DEAD_QUEUE_HEADER, DEAD_REASON_HEADER,
-        DeadReason, NOT_BEFORE_HEADER,
+        ATTEMPT_HEADER, DEAD_ERROR_HEADER, DEAD_QUEUE_HEADER, DEAD_REASON_HEADER, DEFAULT_PRIORITY,
+        DeadReason, NOT_BEFORE_HEADER, PRIORITY_MAX,
     },
     worker::DELIVERY_TIME_MAX,
 };
 use orlop_telemetry::trace::Context;
 use tokio::time::Instant;
 
-use crate::retry::Failure;
+use crate::{handler::Job, retry::Failure};
 
 /// Number of earlier deliveries that ended without an acknowledgement. Quorum queues set it.
 const DELIVERY_COUNT_HEADER: &str = "x-delivery-count";
@@ -101,18 +101,20 @@ impl Message {
         (time > now && remaining(time, now) <= latest).then_some(time)
     }
 
-    pub(crate) fn content_type(&self) -> Option<&str> {
-        self.properties
-            .content_type()
-            .as_ref()
-            .map(ShortString::as_str)
+    /// What the handler gets.
+    pub(crate) fn job(&self) -> Job {
+        let properties = &self.properties;
+        let [content_type, encoding] = [properties.content_type(), properties.content_encoding()]
+            .map(|text| text.as_ref().map(|text| text.as_str().as_bytes()));
+        let id = self.id().map(str::as_bytes);
+        let header = |name: &str| self.text_header(name);
+        Job::new(self.body.clone(), id, content_type, encoding, header)
     }
 
-    /// Content coding of HTTP. Some publishers put a character set into this property.
-    pub(crate) fn content_coding(&self) -> Option<&'static str> {
-        let encoding = self.properties.content_encoding().as_ref()?.as_str();
-        let mut codings = ["br", "deflate", "gzip", "zstd"].into_iter();
-        codings.find(|coding| coding.eq_ignore_ascii_case(encoding))
+    /// Priority as a quorum queue understands it.
+    pub(crate) fn priority(&self) -> u8 {
+        let priority = self.properties.priority().unwrap_or(DEFAULT_PRIORITY);
+        priority.min(PRIORITY_MAX)
     }
 
     pub(crate) fn id(&self) -> Option<&str> {
@@ -158,15 +160,11 @@ impl Message {
         attempts: u32,
         failure: &Failure,
     ) -> BasicProperties {
-        let error = match failure.detail.as_str() {
-            "" => failure.message.clone(),
-            detail => format!("{}: {detail}", failure.message),
-        };
         self.copy([
             (ATTEMPT_HEADER, integer(attempts)),
             (DEAD_QUEUE_HEADER, text(queue)),
             (DEAD_REASON_HEADER, text(reason.as_str())),
-            (DEAD_ERROR_HEADER, text(truncated(&error, DEAD_ERROR_MAX))),
+            (DEAD_ERROR_HEADER, text(&failure.for_dead_letter())),
         ])
     }
 
@@ -259,9 +257,21 @@ pub(crate) fn truncated(text: &str, bytes: usize) -> &str {
 
 #[cfg(test)]
 pub(crate) mod tests {
+    use orlop_contract::queue::DEAD_ERROR_MAX;
+
     use crate::retry::NextAttempt;
 
     use super::*;
+
+    pub(crate) fn with_priority(tag: u64, priority: Option<u8>) -> Message {
+        let with = BasicProperties::with_priority;
+        let properties = apply(BasicProperties::default(), priority.as_ref(), with);
+        Message {
+            tag,
+            properties,
+            ..message(&[])
+        }
+    }
 
     pub(crate) fn message(headers: &[(&str, AMQPValue)]) -> Message {
         let headers: BTreeMap<ShortString, AMQPValue> = headers

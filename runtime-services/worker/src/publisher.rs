@@ -5,13 +5,15 @@ use lapin::{
     BasicProperties, Channel, Confirmation, Event,
     options::{BasicPublishOptions, ConfirmSelectOptions},
     types::ShortString,
-    uri::AMQPUri,
 };
 use orlop_contract::worker::{BrokerError, BrokerErrorKind};
 use thiserror::Error;
 use tokio::sync::watch;
 
-use crate::broker::{BrokerConnection, SessionError};
+use crate::{
+    broker::{BrokerConnection, SessionError},
+    config::RabbitMq,
+};
 
 /// Channel with publisher confirms on a connection of its own. A broker with a memory or disk alarm
 /// stops to read from connections that publish, and acknowledgements must still reach it.
@@ -56,8 +58,8 @@ impl PublishError {
 }
 
 impl Publisher {
-    pub(crate) async fn open(uri: &AMQPUri) -> Result<Self, SessionError> {
-        let connection = BrokerConnection::open(uri, "orlop-worker publishes").await?;
+    pub(crate) async fn open(broker: &RabbitMq) -> Result<Self, SessionError> {
+        let connection = BrokerConnection::open(broker, "orlop-worker publishes").await?;
         let channel = connection.open_channel().await?;
         channel
             .confirm_select(ConfirmSelectOptions::default())

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use lapin::types::ShortString;
-use orlop_contract::queue::DeadReason;
+use orlop_contract::queue::{DEAD_ERROR_MAX, DeadReason};
+
+use crate::message::truncated;
 
 /// Longest postponement if the configuration sets no limit: the default of a queue's `maxBackoff`.
 pub(crate) const DEFAULT_MAX_BACKOFF: Duration = Duration::from_mins(5);
@@ -58,6 +60,17 @@ pub(crate) struct Failure {
     pub(crate) outcome_unknown: bool,
 }
 
+impl Failure {
+    /// The error for the header of a dead letter.
+    pub(crate) fn for_dead_letter(&self) -> String {
+        let error = match self.detail.as_str() {
+            "" => self.message.clone(),
+            detail => format!("{}: {detail}", self.message),
+        };
+        truncated(&error, DEAD_ERROR_MAX).to_owned()
+    }
+}
+
 /// When a failed job may be tried again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NextAttempt {
@@ -79,7 +92,7 @@ pub(crate) struct Refusal {
 /// Destination of a failed job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Destination<'a> {
-    RetryQueue(&'a ShortString),
+    RetryQueue(&'a RetryQueue),
     DeadLetterQueue(DeadReason),
 }
 
@@ -93,7 +106,7 @@ pub(crate) struct RetrySchedule {
     pub(crate) max_backoff: Duration,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RetryQueue {
     pub(crate) name: ShortString,
     pub(crate) delay: Duration,
@@ -108,7 +121,7 @@ impl RetrySchedule {
             NextAttempt::After(wait) => wait,
         };
         match self.queue_after_failure(attempt, wait) {
-            Some(queue) if attempt < self.attempts => Destination::RetryQueue(&queue.name),
+            Some(queue) if attempt < self.attempts => Destination::RetryQueue(queue),
             _ => Destination::DeadLetterQueue(DeadReason::Attempts),
         }
     }
@@ -194,7 +207,7 @@ mod tests {
 
     fn queue(destination: Destination<'_>) -> &str {
         match destination {
-            Destination::RetryQueue(queue) => queue.as_str(),
+            Destination::RetryQueue(queue) => queue.name.as_str(),
             other @ Destination::DeadLetterQueue(_) => panic!("{other:?}"),
         }
     }

@@ -1,6 +1,6 @@
 //! One connection to the broker: takes jobs, runs them and settles their messages until it ends.
 
-use std::{collections::VecDeque, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use futures::{
     StreamExt as _,
@@ -19,13 +19,13 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     acks::Acks,
+    backlog::Backlog,
     broker::{BrokerConnection, SessionError},
-    config::Settings,
+    config::{RabbitMq, Settings},
     dispatcher::Dispatcher,
     drain::{CLOSE_TIMEOUT, Drain, DrainedIntake, LongestJob},
     intake::Intake,
     job::{JobRunner, Settled},
-    message::Message,
     publisher::Publisher,
     stats::{End, Stats},
     throttle::Throttle,
@@ -42,6 +42,14 @@ const FLUSH_COUNT: usize = 50;
 /// broker does not answer.
 const CANCEL_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// A worker that holds as many jobs as it may learns of an urgent job only after an acknowledgement.
+/// So after a job it waits for the broker's next message before it chooses the next job: for a tenth
+/// of the job's duration, and at most for this time.
+const REFILL_WAIT_MAX: Duration = Duration::from_millis(250);
+
+/// After a shorter job the worker does not wait. `prefetch` exists to save that time.
+const REFILL_AFTER_JOB_MIN: Duration = Duration::from_millis(50);
+
 pub(crate) struct Session {
     settings: Arc<Settings>,
     stats: Arc<Stats>,
@@ -54,8 +62,9 @@ pub(crate) struct Session {
     intake: Intake,
     throttle: Throttle,
     acks: Acks,
-    /// Delivered jobs that are not started. Never more than the prefetch count.
-    backlog: VecDeque<Message>,
+    backlog: Backlog,
+    /// Time until which no job starts, unless a message arrives. See [`REFILL_WAIT_MAX`].
+    refill_until: Option<Instant>,
     jobs: FuturesUnordered<BoxFuture<'static, Result<Settled, SessionError>>>,
     /// Messages that must return to the queue.
     returned: Vec<u64>,
@@ -74,6 +83,7 @@ enum Next {
     Deadline,
     Settled(Result<Settled, SessionError>),
     Flush,
+    NoRefill,
     Event(Event),
     PauseEnded,
     Delivery(Option<Result<Delivery, lapin::Error>>),
@@ -84,14 +94,15 @@ impl Session {
     /// Connects to the broker and checks that every queue of the configuration exists.
     /// `is_isolating`: take redelivered messages one at a time.
     pub(crate) async fn open(
+        broker: &RabbitMq,
         settings: Arc<Settings>,
         dispatcher: Arc<Dispatcher>,
         stats: Arc<Stats>,
         stop: CancellationToken,
         is_isolating: bool,
     ) -> Result<Self, SessionError> {
-        let connection = BrokerConnection::open(&settings.broker, "orlop-worker consumes").await?;
-        let publisher = Publisher::open(&settings.broker).await?;
+        let connection = BrokerConnection::open(broker, "orlop-worker consumes").await?;
+        let publisher = Publisher::open(broker).await?;
         let events = stream::select(connection.events(), publisher.events()).boxed();
         let channel = connection.open_channel().await?;
         let retry_queues = settings.retry_schedule.queues.iter();
@@ -124,7 +135,8 @@ impl Session {
             intake,
             throttle,
             acks: Acks::default(),
-            backlog: VecDeque::new(),
+            backlog: Backlog::default(),
+            refill_until: None,
             jobs: FuturesUnordered::new(),
             returned: Vec::new(),
             flush_at: None,
@@ -156,6 +168,7 @@ impl Session {
                     return Err(error);
                 }
                 Next::Flush => self.flush().await?,
+                Next::NoRefill => self.refill_until = None,
                 Next::Event(event) => self.handle_event(event)?,
                 Next::PauseEnded => tracing::info!("taking jobs again"),
                 Next::Delivery(Some(delivery)) => {
@@ -188,6 +201,7 @@ impl Session {
         }
         let deadline = self.drain.map(|drain| drain.deadline);
         let flush_at = self.flush_at.filter(|_| close_at.is_none());
+        let refill = self.refill_until;
         tokio::select! {
             biased;
             () = stop.cancelled(), if deadline.is_none() => Next::Stop,
@@ -198,6 +212,7 @@ impl Session {
             () = self.throttle.pause_ended(), if deadline.is_none() => Next::PauseEnded,
             Some(settled) = self.jobs.next() => Next::Settled(settled),
             delivery = self.intake.next() => Next::Delivery(delivery),
+            () = sleep_until(refill.unwrap_or(now)), if refill.is_some() => Next::NoRefill,
         }
     }
 
@@ -256,8 +271,7 @@ impl Session {
     }
 
     fn return_backlog(&mut self) {
-        let backlog = self.backlog.drain(..);
-        self.returned.extend(backlog.map(|message| message.tag));
+        self.returned.extend(self.backlog.take_tags());
     }
 
     fn is_filling(&self) -> bool {
@@ -278,14 +292,16 @@ impl Session {
             self.throttle.set_isolating(false);
         }
         self.acks.deliver(delivery.delivery_tag);
-        self.backlog.push_back(delivery.into());
+        self.backlog.push(delivery.into());
+        self.refill_until = None;
         self.end_filling_at_prefetch();
     }
 
     fn start_jobs(&mut self) {
         while self.jobs.len() < self.settings.concurrency
+            && self.refill_until.is_none()
             && !self.is_too_late()
-            && let Some(message) = self.backlog.pop_front()
+            && let Some(message) = self.backlog.pop()
         {
             self.stats.started();
             self.jobs
@@ -308,6 +324,12 @@ impl Session {
             return Ok(());
         }
         self.acks.finish(tag);
+        let is_full = self.acks.unsettled() >= self.intake.prefetch().into();
+        let has_choice = is_full && !self.backlog.is_empty() && self.drain.is_none();
+        if has_choice && duration >= REFILL_AFTER_JOB_MIN {
+            self.refill_until = Some(Instant::now() + REFILL_WAIT_MAX.min(duration / 10));
+            return self.flush().await;
+        }
         if self.acks.waiting() >= FLUSH_COUNT {
             return self.flush().await;
         }

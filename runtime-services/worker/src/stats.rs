@@ -56,8 +56,9 @@ struct OutcomeLabel {
     outcome: &'static str,
 }
 
+/// Counters and present problems of a worker.
 #[derive(Debug)]
-pub(crate) struct Stats {
+pub struct Stats {
     start: String,
     done: Counter,
     retried: Counter,
@@ -207,24 +208,24 @@ impl Stats {
         });
     }
 
-    pub(crate) fn connected(&self) {
+    pub fn connected(&self) {
         self.connected.set(1);
         self.health.set_ready();
         self.problems().broker = None;
     }
 
-    pub(crate) fn disconnected(&self, error: Option<BrokerError>) {
+    pub fn disconnected(&self, error: Option<BrokerError>) {
         self.connected.set(0);
         self.health.set_unready();
         self.problems().broker = error;
     }
 
     /// Sets or clears a problem with the broker that does not end the connection.
-    pub(crate) fn set_broker_error(&self, error: Option<BrokerError>) {
+    pub fn set_broker_error(&self, error: Option<BrokerError>) {
         self.problems().broker = error;
     }
 
-    pub(crate) fn draining(&self) {
+    pub fn draining(&self) {
         self.draining.store(true, Ordering::Relaxed);
         self.health.set_unready();
     }

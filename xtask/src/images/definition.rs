@@ -22,6 +22,7 @@ pub(super) struct Definition {
     pub(super) leave_out: Vec<Pattern>,
     pub(super) files: Vec<File>,
     pub(super) binaries: Vec<Binary>,
+    pub(super) libraries: Vec<Libraries>,
     pub(super) user: u32,
     pub(super) entrypoint: Vec<String>,
     /// Environment variables, as `NAME=value`.
@@ -47,6 +48,24 @@ pub(super) struct File {
 pub(super) struct Binary {
     pub(super) package: String,
     pub(super) name: String,
+}
+
+/// Libraries that Debian does not have. Their package manager downloads them.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Libraries {
+    pub(super) manager: Manager,
+    /// The folder with the files that list them. Relative or absolute as in a [`File`].
+    pub(super) from: PathBuf,
+    /// Their folder in the image.
+    pub(super) to: PathBuf,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Manager {
+    Maven,
+    Npm,
 }
 
 /// Reads the definitions of all images below `directory`, sorted by name.
@@ -112,6 +131,8 @@ struct Own {
     files: Vec<File>,
     #[serde(default)]
     binaries: Vec<Binary>,
+    #[serde(default)]
+    libraries: Vec<Libraries>,
     entrypoint: Vec<String>,
     #[serde(default)]
     env: BTreeMap<String, String>,
@@ -136,6 +157,7 @@ fn complete(
         leave_out,
         files,
         binaries,
+        mut libraries,
         entrypoint,
         env,
         stop_signal,
@@ -166,6 +188,9 @@ fn complete(
             ..file.clone()
         })
         .collect();
+    for listed in &mut libraries {
+        listed.from = directory.join(&listed.from);
+    }
     Ok(Definition {
         name,
         description,
@@ -175,6 +200,7 @@ fn complete(
         leave_out,
         files,
         binaries,
+        libraries,
         user: common.user,
         entrypoint,
         env: env
@@ -291,10 +317,14 @@ pub(super) mod tests {
                 "orlop-api",
                 "orlop-cache",
                 "orlop-edge",
+                "orlop-fixture-celery",
+                "orlop-fixture-jobs",
                 "orlop-fixture-mailer",
                 "orlop-fixture-page",
                 "orlop-fixture-revision",
                 "orlop-fixture-shop-page",
+                "orlop-kafka",
+                "orlop-kafka-runtime",
                 "orlop-operator",
                 "orlop-postgres",
                 "orlop-rabbitmq",

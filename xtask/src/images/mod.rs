@@ -13,6 +13,7 @@ mod debian;
 mod definition;
 mod deliver;
 mod layer;
+mod libraries;
 mod programs;
 mod selection;
 
@@ -83,6 +84,13 @@ pub(crate) fn build(
     if let Selection::Released { tag } = selection {
         for definition in &mut definitions {
             definition.aliases = vec![format!("{}:{tag}", definition.name)];
+        }
+    }
+    for definition in &mut definitions {
+        for listed in &definition.libraries {
+            definition
+                .files
+                .extend(libraries::files(listed, &store, progress)?);
         }
     }
 

@@ -7,7 +7,7 @@ use super::{Image, LOCAL_REGISTRY};
 
 /// The images that the operator uses, each with the words of a manifest that need it. The operator's own
 /// image is always needed.
-const OF_OPERATOR: [(&str, &[&str]); 8] = [
+const OF_OPERATOR: [(&str, &[&str]); 10] = [
     ("orlop-operator", &[]),
     ("orlop-edge", &["routes"]),
     ("orlop-postgres", &["postgres"]),
@@ -16,6 +16,8 @@ const OF_OPERATOR: [(&str, &[&str]); 8] = [
     ("orlop-cache", &["valkey", "CacheTier"]),
     ("orlop-worker", &["workers", "WorkerPool"]),
     ("orlop-api", &["api", "apis"]),
+    ("orlop-kafka", &["kafka"]),
+    ("orlop-kafka-runtime", &["kafka"]),
 ];
 
 #[derive(Clone, Debug)]
@@ -23,7 +25,7 @@ pub(crate) enum Selection {
     All,
     /// The images that these manifests need.
     For(String),
-    /// All images that the operator uses, and those of the manifests.
+    /// All images that the operator uses except those for Kafka, and those of the manifests.
     OperatorAnd(String),
     /// All images that the operator uses, of an older version. They also get this tag.
     Released {
@@ -53,7 +55,8 @@ impl Selection {
             .find(|(name, _)| *name == definition.name);
         let is_used = of_operator.is_some_and(|(_, words)| {
             words.is_empty()
-                || matches!(self, Self::OperatorAnd(_))
+                // Kafka takes long to build, and most applications do not use it.
+                || (matches!(self, Self::OperatorAnd(_)) && !words.contains(&"kafka"))
                 || !words_of(manifests).is_disjoint(&words.iter().copied().collect())
         });
         is_named || is_used || earlier.iter().any(|image| image.name == definition.name)

@@ -122,7 +122,9 @@ pub(crate) fn values(images: &[Image], registry: &str) -> Result<String> {
                 !reference.contains([',', '{']),
                 "{reference} is not an image reference"
             );
-            let value = name.trim_start_matches("orlop-");
+            let value = name
+                .trim_start_matches("orlop-")
+                .replace("-runtime", "Runtime");
             values.push(format!("images.{value}={reference}"));
         }
     }

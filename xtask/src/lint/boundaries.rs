@@ -9,85 +9,48 @@ use crate::{cargo, command};
 
 const LIMIT: Duration = Duration::from_mins(1);
 
+/// What no runtime may depend on.
+const KUBERNETES: &[&str] = &[
+    "kube",
+    "kube-core",
+    "k8s-openapi",
+    "orlop-crds",
+    "orlop-plan",
+];
+/// What only the Kafka runtime may depend on.
+const KAFKA: &[&str] = &["rdkafka"];
+
 /// Crates of the workspace, each with those that it must not depend on, directly or indirectly.
-const BOUNDARIES: [(&str, &[&str]); 10] = [
+const BOUNDARIES: [(&str, &[&[&str]]); 13] = [
+    ("orlop-api", &[KUBERNETES, KAFKA]),
+    ("orlop-cache", &[KUBERNETES]),
+    ("orlop-cli", &[KAFKA]),
     (
-        "orlop-api",
-        &[
-            "kube",
-            "kube-core",
-            "k8s-openapi",
-            "orlop-crds",
-            "orlop-plan",
-        ],
+        "orlop-contract",
+        &[&["tokio", "hyper", "kube", "kube-core"]],
     ),
-    (
-        "orlop-cache",
-        &[
-            "kube",
-            "kube-core",
-            "k8s-openapi",
-            "orlop-crds",
-            "orlop-plan",
-        ],
-    ),
-    ("orlop-contract", &["tokio", "hyper", "kube", "kube-core"]),
-    ("orlop-crds", &["tokio", "hyper", "kube-client"]),
+    ("orlop-controller", &[KAFKA]),
+    ("orlop-crds", &[&["tokio", "hyper", "kube-client"]]),
     (
         "orlop-descriptions",
-        &["tokio", "hyper", "kube", "kube-core"],
+        &[&["tokio", "hyper", "kube", "kube-core"]],
     ),
-    (
-        "orlop-edge-metrics",
-        &[
-            "kube",
-            "kube-core",
-            "k8s-openapi",
-            "orlop-crds",
-            "orlop-plan",
-        ],
-    ),
+    ("orlop-edge-metrics", &[KUBERNETES]),
+    ("orlop-kafka-runtime", &[KUBERNETES]),
     (
         "orlop-plan",
-        &["tokio", "hyper", "kube-client", "rand", "getrandom"],
+        &[&["tokio", "hyper", "kube-client", "rand", "getrandom"]],
     ),
-    (
-        "orlop-postgres-agent",
-        &[
-            "kube",
-            "kube-core",
-            "k8s-openapi",
-            "orlop-crds",
-            "orlop-plan",
-        ],
-    ),
-    (
-        "orlop-telemetry",
-        &[
-            "kube",
-            "kube-core",
-            "k8s-openapi",
-            "orlop-crds",
-            "orlop-plan",
-        ],
-    ),
-    (
-        "orlop-worker",
-        &[
-            "kube",
-            "kube-core",
-            "k8s-openapi",
-            "orlop-crds",
-            "orlop-plan",
-        ],
-    ),
+    ("orlop-postgres-agent", &[KUBERNETES]),
+    ("orlop-telemetry", &[KUBERNETES]),
+    ("orlop-worker", &[KUBERNETES, KAFKA]),
 ];
 
 pub(super) fn check(root: &Path) -> anyhow::Result<()> {
     let mut errors = Vec::new();
     for (package, forbidden) in BOUNDARIES {
         let dependencies = dependencies(root, package)?;
-        errors.extend(violations(&dependencies, forbidden).map(|name| {
+        errors.extend(violations(&dependencies, &forbidden.concat()).map(|name| {
             format!("{package} depends on {name}: see `cargo tree -p {package} -i {name}`")
         }));
     }

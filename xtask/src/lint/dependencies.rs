@@ -1,7 +1,7 @@
 //! Checks the dependencies against deny.toml: licences, banned crates, duplicates and sources. cargo-deny
 //! reads the same file and also runs if it is installed. Building it would take minutes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
@@ -62,6 +62,9 @@ struct Named {
     #[serde(rename = "crate")]
     spec: String,
     reason: String,
+    /// Crates that may depend on a banned one.
+    #[serde(default)]
+    wrappers: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -78,6 +81,7 @@ struct Resolve {
 #[derive(Deserialize)]
 struct Node {
     id: String,
+    dependencies: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -87,6 +91,9 @@ struct Package {
     version: String,
     license: Option<String>,
     source: Option<String>,
+    /// Ids of the packages that are compiled for it.
+    #[serde(skip)]
+    uses: Vec<String>,
 }
 
 impl Named {
@@ -111,23 +118,25 @@ fn resolved(root: &Path) -> anyhow::Result<Vec<Package>> {
     let text = command::output(&mut metadata, LIMIT)?;
     let metadata: Metadata =
         serde_json::from_str(&text).context("failed to read what `cargo metadata` printed")?;
-    let compiled: BTreeSet<_> = metadata
-        .resolve
-        .nodes
-        .into_iter()
-        .map(|node| node.id)
-        .collect();
-    let packages = metadata.packages.into_iter();
-    Ok(packages
-        .filter(|package| compiled.contains(&package.id))
-        .collect())
+    let nodes = metadata.resolve.nodes.into_iter();
+    let mut compiled: BTreeMap<_, _> = nodes.map(|it| (it.id, it.dependencies)).collect();
+    let packages = metadata.packages.into_iter().filter_map(|package| {
+        let uses = compiled.remove(&package.id)?;
+        Some(Package { uses, ..package })
+    });
+    Ok(packages.collect())
 }
 
 fn violations(policy: &Policy, packages: &[Package]) -> Vec<String> {
     let mut violations = Vec::new();
     for package in packages {
         let name = format!("{} {}", package.name, package.version);
-        if let Some(ban) = policy.bans.deny.iter().find(|ban| ban.covers(package)) {
+        let is_wrapped = |ban: &Named| {
+            let mut users = packages.iter().filter(|it| it.uses.contains(&package.id));
+            !ban.wrappers.is_empty() && users.all(|it| ban.wrappers.contains(&it.name))
+        };
+        let mut bans = policy.bans.deny.iter();
+        if let Some(ban) = bans.find(|ban| ban.covers(package) && !is_wrapped(ban)) {
             violations.push(format!("{name} is banned: {}", ban.reason));
         }
         if package
@@ -202,6 +211,7 @@ mod tests {
             version: version.to_owned(),
             license: Some(license.to_owned()),
             source: Some(REGISTRY.to_owned()),
+            uses: Vec::new(),
         }
     }
 
@@ -227,6 +237,21 @@ mod tests {
             package("twice", "2.0.0", "MIT"),
         ];
         assert_eq!(violations(&policy(), &packages), Vec::<String>::new());
+    }
+
+    #[test]
+    fn only_a_wrapper_may_use_a_banned_package() {
+        let mut policy = policy();
+        policy.bans.skip.clear();
+        policy.bans.deny[0].wrappers.push("wrapper".to_owned());
+        for (name, expected) in [("wrapper", 0), ("other", 1)] {
+            let (bad, mut user) = (
+                package("bad", "0.1.0", "MIT"),
+                package(name, "1.0.0", "MIT"),
+            );
+            user.uses.push(bad.id.clone());
+            assert_eq!(violations(&policy, &[bad, user]).len(), expected);
+        }
     }
 
     #[test]

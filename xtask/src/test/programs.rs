@@ -62,6 +62,7 @@ impl Programs {
     /// Compiles all tests in one run, because cargo would choose other features of dependencies for a part
     /// of the workspace, and compile them again. The engine is optimised for long runs of the simulators.
     pub(crate) fn build(root: &Path, optimises_engine: bool) -> Result<Self> {
+        cargo::prepare_kafka()?;
         let mut cargo = cargo::command(root);
         cargo.args(["test", "--locked", "--workspace", "--no-run"]);
         if optimises_engine {

@@ -35,7 +35,7 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: Message broker with its queues.
+        description: Message broker with its queues or topics.
         properties:
           spec:
             description: Desired state of the broker.
@@ -48,6 +48,23 @@ spec:
                 - Keep
                 - Delete
                 type: string
+              external:
+                description: |-
+                  A broker that runs elsewhere. It is a Kafka if `kafka` is set, and otherwise a RabbitMQ. The
+                  declared queues or topics are created on it. Default: Orlop runs the broker.
+                properties:
+                  secretName:
+                    description: |-
+                      Secret with its address and credentials. RabbitMQ needs `uri` and `management-uri`. Kafka
+                      needs `bootstrap-servers` and `security-protocol`, and for SASL `sasl-mechanism`, `username`
+                      and `password`. `ca.crt` contains the certificate of a private authority.
+                    maxLength: 253
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
+                required:
+                - secretName
+                type: object
               imagePullSecrets:
                 description: "Secrets for private registries. Default: none."
                 items:
@@ -66,45 +83,98 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
-              nodeSelector:
-                additionalProperties:
-                  description: Label value.
-                  maxLength: 63
-                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                  type: string
-                description: "Labels that the node must have. Default: none."
-                maxProperties: 16
-                type: object
-                x-kubernetes-validations:
-                - message: "must only have label keys: up to 63 letters, digits, '-', '_' and '.', with an optional DNS name and '/' before them"
-                  rule: >-
-                    self.all(key, key.size() <= 317 &&
-                    key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
-              rabbitmq:
-                description: RabbitMQ with quorum queues.
+              kafka:
+                description: Kafka with its topics. One of `rabbitmq`, `kafka` and `external` must be set.
                 properties:
                   image:
                     description: |-
-                      Container image that is compatible with the official one, version 4.1 or newer. Default: the
+                      Container image that is compatible with `apache/kafka`, version 4.0 or newer. Default: the
                       image that Orlop provides.
                     maxLength: 512
                     minLength: 1
                     pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                     type: string
                   nodes:
-                    description: "Number of nodes. Only 1 is supported. Default: 1."
+                    description: |-
+                      Number of nodes: 1 or 3. Three survive the loss of one zone. It cannot change later.
+                      Default: 1.
                     format: int32
-                    maximum: 1.0
+                    maximum: 3.0
                     minimum: 1.0
                     type: integer
-                  queues:
+                    x-kubernetes-validations:
+                    - message: must be 1 or 3, because Kafka needs a majority of the nodes
+                      rule: self % 2 == 1
+                  resources:
                     description: |-
-                      Queues of the broker. A queue that is removed from this list stays with its messages.
+                      CPU and memory of each node. Half of the memory is for the heap of Java. Default: requests
+                      of 100m CPU and 1Gi memory, and a limit of 1Gi memory.
+                    properties:
+                      limits:
+                        description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
+                        properties:
+                          cpu:
+                            description: "Cores, such as `500m`. Default: unset."
+                            maxLength: 20
+                            minimum: 0.0
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            description: "Bytes, such as `128Mi`. Default: unset."
+                            maxLength: 20
+                            minimum: 0.0
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            x-kubernetes-int-or-string: true
+                        type: object
+                      requests:
+                        description: "Amounts that the node reserves. Default: `limits`."
+                        properties:
+                          cpu:
+                            description: "Cores, such as `500m`. Default: unset."
+                            maxLength: 20
+                            minimum: 0.0
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            description: "Bytes, such as `128Mi`. Default: unset."
+                            maxLength: 20
+                            minimum: 0.0
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            x-kubernetes-int-or-string: true
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: "`requests.cpu` must be less than or equal to `limits.cpu`"
+                      rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
+                    - message: "`requests.memory` must be less than or equal to `limits.memory`"
+                      rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                  storage:
+                    description: |-
+                      Size of the volume of each node, which has a copy of all topics. It can grow if the storage
+                      class allows it. Default: 4Gi.
+                    maxLength: 20
+                    minimum: 0.0
+                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: must be at least 512Mi and at most 16Ti
+                      rule: >-
+                        quantity(string(self)).compareTo(quantity('512Mi')) >= 0 &&
+                        quantity(string(self)).compareTo(quantity('16Ti')) <= 0
+                  storageClassName:
+                    description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
+                    maxLength: 253
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
+                  topics:
+                    description: |-
+                      Topics of the broker. A topic that is removed from this list stays with its records.
                       Default: none.
                     items:
                       description: >-
-                        Durable, replicated queue. Failed jobs are tried again, and then become dead
-                        letters.
+                        Log of records. Records with the same key are in the same partition, and keep
+                        their order.
                       properties:
                         deadLetter:
                           description: "Jobs that failed in all attempts. Default: the defaults of its settings."
@@ -119,13 +189,31 @@ spec:
                                 rule: duration(self) >= duration('1m') && duration(self) <= duration('1176h')
                           type: object
                         name:
-                          description: Name of the queue. The queues `<name>.retry.<n>` and `<name>.dead` belong to it.
-                          maxLength: 40
+                          description: Name of the topic. The topic `<name>.dead` belongs to it.
+                          maxLength: 200
                           minLength: 1
-                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9._]*$
                           type: string
+                        partitions:
+                          description: |-
+                            Number of partitions, which is the largest number of jobs that run at the same time. It can
+                            only grow, and keys then move to other partitions. Default: 6.
+                          format: int32
+                          maximum: 1000.0
+                          minimum: 1.0
+                          type: integer
+                        retention:
+                          description: "Time after which a record is deleted, also if nobody has read it. Default: 168h."
+                          maxLength: 32
+                          pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be at least 1m and at most 87600h
+                            rule: duration(self) >= duration('1m') && duration(self) <= duration('87600h')
                         retry:
-                          description: "Further attempts at failed jobs. Default: the defaults of its settings."
+                          description: |-
+                            Further attempts at failed jobs. Later records of the partition wait meanwhile. Default: the
+                            defaults of its settings.
                           properties:
                             attempts:
                               description: "Number of attempts at a job, including the first one. Default: 5."
@@ -161,38 +249,131 @@ spec:
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
+                type: object
+              nodeSelector:
+                additionalProperties:
+                  description: Label value.
+                  maxLength: 63
+                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                  type: string
+                description: "Labels that the node must have. Default: none."
+                maxProperties: 16
+                type: object
+                x-kubernetes-validations:
+                - message: "must only have label keys: up to 63 letters, digits, '-', '_' and '.', with an optional DNS name and '/' before them"
+                  rule: >-
+                    self.all(key, key.size() <= 317 &&
+                    key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              rabbitmq:
+                description: >-
+                  RabbitMQ with quorum queues. One of `rabbitmq`, `kafka` and `external` must be
+                  set.
+                properties:
+                  image:
+                    description: |-
+                      Container image that is compatible with the official one, version 4.1 or newer. Default: the
+                      image that Orlop provides.
+                    maxLength: 512
+                    minLength: 1
+                    pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
+                    type: string
+                  nodes:
+                    description: |-
+                      Number of nodes: 1, 3 or 5. Three survive the loss of one zone. It can change in both
+                      directions while the broker runs. Default: 1.
+                    format: int32
+                    maximum: 5.0
+                    minimum: 1.0
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: must be 1, 3 or 5, because a queue needs a majority of the nodes
+                      rule: self % 2 == 1
+                  queues:
+                    description: |-
+                      Queues of the broker. A queue that is removed from this list stays with its messages.
+                      Default: none.
+                    items:
+                      description: >-
+                        Durable, replicated queue. Failed jobs are tried again, and then become dead
+                        letters.
+                      properties:
+                        deadLetter:
+                          description: See `brokertiers.spec.kafka.topics.deadLetter`.
+                          properties:
+                            keep:
+                              maxLength: 32
+                              pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be at least 1m and at most 1176h
+                                rule: duration(self) >= duration('1m') && duration(self) <= duration('1176h')
+                          type: object
+                        name:
+                          description: Name of the queue. The queues `<name>.retry.<n>` and `<name>.dead` belong to it.
+                          maxLength: 40
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        retry:
+                          description: "Further attempts at failed jobs. Default: the defaults of its settings. Fields: see `brokertiers.spec.kafka.topics.retry`."
+                          properties:
+                            attempts:
+                              format: int32
+                              maximum: 20.0
+                              minimum: 1.0
+                              type: integer
+                            backoff:
+                              maxLength: 32
+                              pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be at least 100ms and at most 24h
+                                rule: duration(self) >= duration('100ms') && duration(self) <= duration('24h')
+                            maxBackoff:
+                              maxLength: 32
+                              pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be at least 100ms and at most 24h
+                                rule: duration(self) >= duration('100ms') && duration(self) <= duration('24h')
+                          type: object
+                          x-kubernetes-validations:
+                          - message: "`backoff` (default 2s) must be less than or equal to `maxBackoff` (default 5m)"
+                            rule: "duration(has(self.backoff) ? self.backoff : '2s') <= duration(has(self.maxBackoff) ? self.maxBackoff : '5m')"
+                      required:
+                      - name
+                      type: object
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   resources:
                     description: |-
                       CPU and memory of each node. Default: requests of 100m CPU and 512Mi memory, and a limit of
-                      512Mi memory.
+                      512Mi memory. Fields: see `brokertiers.spec.kafka.resources`.
                     properties:
                       limits:
-                        description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
                         properties:
                           cpu:
-                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
-                        description: "Amounts that the node reserves. Default: `limits`."
                         properties:
                           cpu:
-                            description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                             x-kubernetes-int-or-string: true
                           memory:
-                            description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -268,9 +449,14 @@ spec:
                 maxItems: 16
                 type: array
                 x-kubernetes-list-type: atomic
-            required:
-            - rabbitmq
             type: object
+            x-kubernetes-validations:
+            - message: >-
+                one of `rabbitmq`, `kafka`, `external` must be set, and not both `rabbitmq` and
+                `kafka`
+              rule: "has(self.rabbitmq) ? !has(self.kafka) : has(self.kafka) || has(self.external)"
+            - message: with `external`, `rabbitmq` may only have `queues`, and `kafka` only `topics`
+              rule: "!has(self.external) || !(has(self.rabbitmq) && (has(self.rabbitmq.image) || has(self.rabbitmq.nodes) || has(self.rabbitmq.storage) || has(self.rabbitmq.storageClassName) || has(self.rabbitmq.resources)) || has(self.kafka) && (has(self.kafka.image) || has(self.kafka.nodes) || has(self.kafka.storage) || has(self.kafka.storageClassName) || has(self.kafka.resources)))"
           status:
             default:
               observedGeneration: -1
@@ -439,7 +625,7 @@ spec:
                 maxItems: 64
                 type: array
               effective:
-                description: Values in use, including defaults.
+                description: Values in use, including defaults. Absent for an external broker.
                 properties:
                   deletion:
                     description: Whether messages and credentials stay when this object is deleted.
@@ -472,6 +658,17 @@ spec:
               endpoint:
                 description: Address inside the cluster, without credentials.
                 type: string
+              isRemovingMember:
+                description: >-
+                  Whether the last of the members is being removed. A removal that has begun is
+                  completed.
+                type: boolean
+              members:
+                description: |-
+                  Number of nodes that a RabbitMQ cluster has now. It follows `nodes` one node at a time.
+                  Absent for one node.
+                format: int32
+                type: integer
               observedGeneration:
                 description: Generation of the spec that this status describes.
                 format: int64
@@ -498,11 +695,19 @@ spec:
                 maxItems: 64
                 type: array
               queues:
-                description: Declared queues that exist on the broker with all their parts.
+                description: Declared queues or topics that exist on the broker with all their parts.
                 items:
                   type: string
                 maxItems: 64
                 type: array
+              replication:
+                description: >-
+                  Whether every node has all messages, so that one node may stop. Absent for one
+                  node.
+                enum:
+                - Complete
+                - Incomplete
+                type: string
               summary:
                 description: Number of ready parts and of all parts, for example `3/3`.
                 type: string

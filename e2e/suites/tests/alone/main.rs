@@ -1,5 +1,6 @@
 //! Tests that run one by one, because they disturb the whole cluster or measure it.
 
+mod brokers;
 mod causes;
 mod databases;
 mod killed_operator;

@@ -114,16 +114,7 @@ async fn dead_letters_are_shown_requeued_and_purged(
     management: &Management,
 ) -> Result<()> {
     let namespace = tier.namespace;
-    let queue = async |arguments: &[&str]| -> Result<Value> {
-        let arguments = [
-            &["queue"],
-            arguments,
-            &["-o", "json", "-n", namespace.name()],
-        ]
-        .concat();
-        let printed = namespace.cluster.orlop_succeeds(&arguments).await?;
-        Ok(serde_json::from_str(&printed)?)
-    };
+    let queue = async |arguments: &[&str]| namespace.orlop_queue(arguments).await;
     management.reject("jobs", 12).await?;
     eventually_intact(WAIT_MAX, "the dead letters are listed", async || {
         let listed = queue(&["list"]).await?;

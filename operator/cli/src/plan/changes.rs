@@ -11,6 +11,7 @@ use orlop_plan::{Kind, Object, ObjectName, labels, owners, revision_fields};
 use serde_json::{Map, Value, json};
 
 use super::{
+    broker,
     database::{self, NodeChanges},
     document::{Change, Check, Component, Data, Gate, ObjectWrites, Operation, Release, Replicas},
     fields,
@@ -295,7 +296,12 @@ impl Comparison<'_> {
             switch_over: self.progress().is_some_and(|it| it.has_switched_over),
         };
         let (before, after) = (self.before.object(), self.after.object());
-        database::notes(before, after, nodes, self.observed)
+        let of_broker = broker::notes(before, after, nodes.restart);
+        [
+            database::notes(before, after, nodes, self.observed),
+            of_broker,
+        ]
+        .concat()
     }
 
     fn replicas(&self) -> Option<Replicas> {
@@ -453,12 +459,16 @@ fn retry(state: &State<'_>, namespace: &Namespace) -> Option<(String, Value)> {
     let (Object::WorkerPool(pool), Object::BrokerTier(tier)) = (object, broker) else {
         return None;
     };
-    let name = &pool.spec.source.rabbitmq.queue;
-    let mut queues = tier.spec.rabbitmq.queues.iter();
-    let queue = queues.find(|queue| queue.name == *name)?;
-    let path = format!(
-        "spec.rabbitmq.queues[name={name}].retry of {}",
-        broker.name()
-    );
-    Some((path, json!(queue.retry)))
+    let name = pool.spec.source.queue();
+    let retry = tier
+        .spec
+        .retry_of(name)
+        .filter(|_| pool.spec.handler.is_some())?;
+    let list = tier
+        .spec
+        .kafka
+        .as_ref()
+        .map_or("rabbitmq.queues", |_| "kafka.topics");
+    let path = format!("spec.{list}[name={name}].retry of {}", broker.name());
+    Some((path, json!(retry)))
 }

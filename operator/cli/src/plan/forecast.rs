@@ -1,7 +1,7 @@
 //! Makes the operator's passes over a copy of a namespace until nothing changes any more.
 //!
-//! Pods start, Jobs and checks succeed, gates are passed, slots move, primaries switch over, and
-//! waits take no time.
+//! Pods start, Jobs and checks succeed, gates are passed, slots move, primaries switch over, nodes
+//! of brokers join and leave, and waits take no time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +20,7 @@ use orlop_plan::{
 };
 
 use super::{
-    cache_nodes, database,
+    broker, cache_nodes, database,
     document::Operation,
     namespace::{self, Namespace},
 };
@@ -181,6 +181,9 @@ impl Forecast {
         let (mut has_changed, mut waits) = (false, 0);
         for _ in 0..PASSES_MAX {
             self.namespace.complete_jobs();
+            if let Some(Object::BrokerTier(it)) = self.namespace.objects.get_mut(name) {
+                broker::resize(it);
+            }
             let Some(object) = self.namespace.objects.get(name).cloned() else {
                 return Ok(has_changed);
             };
@@ -388,7 +391,7 @@ pub(super) fn broker_of<'a>(object: &Object, namespace: &'a Namespace) -> Option
     let Object::WorkerPool(pool) = object else {
         return None;
     };
-    let name = ObjectName::new(Kind::BrokerTier, &pool.spec.source.rabbitmq.broker);
+    let name = ObjectName::new(Kind::BrokerTier, pool.spec.source.broker());
     namespace.objects.get(&name)
 }
 

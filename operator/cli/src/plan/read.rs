@@ -123,6 +123,8 @@ pub(super) fn settings(operators: &[Container], namespace: &str) -> Option<Setti
             worker: image("WORKER"),
             api: image("API"),
             cache: image("CACHE"),
+            kafka: image("KAFKA"),
+            kafka_runtime: image("KAFKA_RUNTIME"),
         },
     })
 }

@@ -1,5 +1,6 @@
 //! Each kind of change, planned over a namespace that an earlier forecast has filled.
 
+mod broker;
 mod database;
 
 use orlop_crds::release::{CheckTime, ReleasePhase};

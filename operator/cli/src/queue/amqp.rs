@@ -9,17 +9,22 @@ use lapin::{
         BasicGetOptions, BasicNackOptions, BasicPublishOptions, ConfirmSelectOptions,
         QueueDeclareOptions,
     },
+    tcp::OwnedTLSConfig,
     types::{FieldTable, ShortString},
     uri::{AMQPAuthority, AMQPQueryString, AMQPScheme, AMQPUri, AMQPUserInfo},
 };
 use orlop_contract::queue::{ADMIN_USER, AMQP_PORT, VHOST};
+use orlop_crds::BindingReference;
 use tokio::{
     io::{AsyncRead, AsyncWrite, copy_bidirectional},
     net::TcpListener,
 };
 
 use super::{broker::Broker, message::Message};
-use crate::{cluster::Cluster, forward::step};
+use crate::{
+    cluster::Cluster,
+    forward::{self, step},
+};
 
 /// Interval of heartbeats. The API server closes a connection on which nothing is sent for
 /// [`STEP_TIMEOUT`](crate::forward::STEP_TIMEOUT), for example while a user reads a question.
@@ -29,6 +34,7 @@ const HEARTBEAT_SECS: u16 = 10;
 pub(super) struct Session {
     connection: Connection,
     channel: Channel,
+    pub(super) user: String,
 }
 
 /// Answer of the broker to a published message.
@@ -40,37 +46,55 @@ pub(super) enum Published {
     Refused,
 }
 
+/// The address of a node of the broker, through a local port.
+async fn forwarded(broker: &Broker, cluster: &Cluster) -> anyhow::Result<AMQPUri> {
+    let password = broker.password(cluster).await?;
+    let stream = broker.forward(AMQP_PORT, cluster).await?;
+    let port = open_local_port(stream).await;
+    Ok(AMQPUri {
+        scheme: AMQPScheme::AMQP,
+        authority: AMQPAuthority {
+            userinfo: AMQPUserInfo {
+                username: ADMIN_USER.to_owned(),
+                password,
+            },
+            host: Ipv4Addr::LOCALHOST.to_string(),
+            port: port.context("failed to open a local port")?,
+        },
+        vhost: VHOST.to_owned(),
+        query: AMQPQueryString::default(),
+    })
+}
+
 impl Session {
+    /// An external broker must be reachable from this machine.
     pub(super) async fn open(broker: &Broker, cluster: &Cluster) -> anyhow::Result<Self> {
-        let password = broker.password(cluster).await?;
-        let stream = broker.forward(AMQP_PORT, cluster).await?;
-        let uri = AMQPUri {
-            scheme: AMQPScheme::AMQP,
-            authority: AMQPAuthority {
-                userinfo: AMQPUserInfo {
-                    username: ADMIN_USER.to_owned(),
-                    password,
-                },
-                host: Ipv4Addr::LOCALHOST.to_string(),
-                port: open_local_port(stream)
-                    .await
-                    .context("failed to open a local port")?,
-            },
-            vhost: VHOST.to_owned(),
-            query: AMQPQueryString {
-                heartbeat: Some(HEARTBEAT_SECS),
-                ..AMQPQueryString::default()
-            },
+        let mut tls = OwnedTLSConfig::default();
+        let mut uri = if broker.is_external {
+            let binding = BindingReference::of(&broker.name).name;
+            tls.cert_chain = forward::optional_key(&binding, "ca.crt", cluster).await?;
+            let uri = forward::secret(&binding, "uri", cluster)
+                .await?
+                .parse()
+                .ok();
+            uri.with_context(|| format!("the Secret {binding} has no valid uri"))?
+        } else {
+            forwarded(broker, cluster).await?
         };
+        uri.query.heartbeat = Some(HEARTBEAT_SECS);
+        let user = uri.authority.userinfo.username.clone();
         let properties = ConnectionProperties::default().with_connection_name("orlop queue".into());
         let what = "connect to the broker";
-        let connection = step(what, Connection::connect_uri(uri, properties)).await?;
+        let runtime = lapin::runtime::default_runtime()?;
+        let connection = Connection::connect_uri_with_config(uri, properties, tls, runtime);
+        let connection = step(what, connection).await?;
         let channel = step(what, connection.create_channel()).await?;
         let confirms = channel.confirm_select(ConfirmSelectOptions::default());
         step(what, confirms).await?;
         Ok(Self {
             connection,
             channel,
+            user,
         })
     }
 
@@ -85,6 +109,21 @@ impl Session {
                 .queue_declare(queue_name(queue)?, options, FieldTable::default());
         let declared = step(&format!("find the queue '{queue}'"), declared).await?;
         Ok(declared.message_count())
+    }
+
+    /// Like [`Self::waiting`], but `None` for a queue that does not exist.
+    pub(super) async fn waiting_if_exists(&mut self, queue: &str) -> anyhow::Result<Option<u32>> {
+        match self.waiting(queue).await {
+            Ok(count) => Ok(Some(count)),
+            // The broker closes only the channel if the queue is missing.
+            Err(_)
+                if self.connection.status().connected() && !self.channel.status().connected() =>
+            {
+                self.channel = step("open a channel", self.connection.create_channel()).await?;
+                Ok(None)
+            }
+            Err(error) => Err(error),
+        }
     }
 
     /// Returns the next waiting message.

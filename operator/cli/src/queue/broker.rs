@@ -1,9 +1,11 @@
 //! Finds a broker and opens connections to it through the Kubernetes API.
 
 use anyhow::{Context as _, anyhow};
+use orlop_contract::kafka::{AGENT_ROLE, TOKEN_KEY};
 use orlop_plan::labels;
 use tokio::io::{AsyncRead, AsyncWrite};
 
+use super::message::without_dead_suffix;
 use crate::{
     Failure,
     cluster::Cluster,
@@ -14,12 +16,14 @@ use crate::{
 /// Key of the administrator's password in the Secret [`auth_secret`].
 const ADMIN_PASSWORD: &str = "admin-password";
 
-/// A BrokerTier with the names of its declared queues.
+/// A BrokerTier with the names of its declared queues or topics.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Broker {
     pub(super) name: String,
     pub(super) application: Option<String>,
     pub(super) queues: Vec<String>,
+    pub(super) is_kafka: bool,
+    pub(super) is_external: bool,
 }
 
 /// Name of the Secret with the credentials of a broker.
@@ -71,38 +75,56 @@ fn choose(mut brokers: Vec<Broker>, text: &str) -> Result<(Broker, String), Stri
     }
 }
 
+/// The queue to which a retry or dead-letter queue belongs, or else the queue itself.
+pub(super) fn owner(queue: &str) -> &str {
+    let of_retries = || Some(queue.rsplit_once(".retry.")?.0);
+    without_dead_suffix(queue)
+        .or_else(of_retries)
+        .unwrap_or(queue)
+}
+
 impl Broker {
     fn new(object: &StoredObject) -> Option<Self> {
         let AnyObject::BrokerTier(tier) = &object.object else {
             return None;
         };
-        let queues = tier.spec.rabbitmq.queues.iter();
+        let queues = tier.spec.queues().iter().map(|it| it.name.clone());
+        let topics = tier.spec.topics().iter().map(|it| it.name.clone());
         Some(Self {
             name: tier.metadata.name.clone().unwrap_or_default(),
             application: object.report().application,
-            queues: queues.map(|queue| queue.name.clone()).collect(),
+            queues: queues.chain(topics).collect(),
+            is_kafka: tier.spec.kafka.is_some(),
+            is_external: tier.spec.external.is_some(),
         })
     }
 
     /// Whether the queue, or the queue to which this retry or dead-letter queue belongs, is declared.
     pub(super) fn declares(&self, queue: &str) -> bool {
-        let declared = queue.split('.').next().unwrap_or(queue);
-        self.queues.iter().any(|name| name == declared)
+        self.queues.iter().any(|name| name == owner(queue))
     }
 
-    /// Returns the password of the administrator.
+    /// Returns the password of RabbitMQ's administrator, or the token of Kafka's agent.
     pub(super) async fn password(&self, cluster: &Cluster) -> anyhow::Result<String> {
-        forward::secret(&auth_secret(&self.name), ADMIN_PASSWORD, cluster).await
+        let key = if self.is_kafka {
+            TOKEN_KEY
+        } else {
+            ADMIN_PASSWORD
+        };
+        forward::secret(&auth_secret(&self.name), key, cluster).await
     }
 
-    /// Opens a connection to a port of a ready node.
+    /// Opens a connection to a port of a ready node, or for Kafka of a ready agent.
     pub(super) async fn forward(
         &self,
         port: u16,
         cluster: &Cluster,
     ) -> anyhow::Result<impl AsyncRead + AsyncWrite + Unpin + Send + use<>> {
         let (kind, name) = (labels::OWNER_KIND, labels::OWNER_NAME);
-        let selector = format!("{kind}=BrokerTier,{name}={}", self.name);
+        let mut selector = format!("{kind}=BrokerTier,{name}={}", self.name);
+        if self.is_kafka {
+            selector = format!("{selector},{}={AGENT_ROLE}", labels::ROLE);
+        }
         let ready = forward::ready_pods(&selector, cluster).await?;
         let ready = ready.first().with_context(|| {
             format!(
@@ -128,6 +150,8 @@ mod tests {
             name: name.to_owned(),
             application: None,
             queues: queues.iter().map(|queue| (*queue).to_owned()).collect(),
+            is_kafka: false,
+            is_external: false,
         }
     }
 

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use anyhow::anyhow;
-use orlop_contract::queue::retry;
 use serde::Serialize;
 
 use super::{
-    broker::{self, Broker},
+    broker::{self, Broker, owner},
+    kafka,
     management::{self, ExistingQueue},
     message::without_dead_suffix,
 };
@@ -34,7 +34,11 @@ pub(super) async fn run(args: &QueueList, cluster: &Cluster) -> Result<(), Failu
     }
     let mut queues = Vec::new();
     for broker in &brokers {
-        let existing = management::queues(broker, cluster).await?;
+        let existing = if broker.is_kafka {
+            kafka::topics(broker, cluster).await?
+        } else {
+            management::queues(broker, cluster).await?
+        };
         queues.extend(describe(broker, &existing));
     }
     match args.output {
@@ -73,13 +77,9 @@ enum QueueContent {
 
 impl QueueContent {
     fn of(queue: &str) -> Self {
-        let name = queue.split('.').next().unwrap_or(queue);
-        // `NAME.retry.` without the number.
-        let retries = retry(name, 0);
-        let retries = retries.trim_end_matches('0');
         if without_dead_suffix(queue).is_some() {
             Self::DeadLetters
-        } else if queue.starts_with(retries) {
+        } else if owner(queue) != queue {
             Self::Retries
         } else {
             Self::Jobs
@@ -129,8 +129,7 @@ impl ListedQueue {
 
     /// Queues that belong together follow each other.
     fn order(&self) -> (&str, QueueContent, &str) {
-        let name = self.queue.split('.').next().unwrap_or_default();
-        (name, self.content, &self.queue)
+        (owner(&self.queue), self.content, &self.queue)
     }
 }
 
@@ -171,6 +170,8 @@ mod tests {
             name: "shop-mq".to_owned(),
             application: Some("shop".to_owned()),
             queues: vec!["letters".to_owned(), "emails".to_owned()],
+            is_kafka: false,
+            is_external: false,
         };
         let existing = [
             ("emails.dead", 5),

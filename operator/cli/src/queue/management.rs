@@ -1,11 +1,11 @@
-//! Reads the numbers of messages from the management interface of RabbitMQ.
+//! Reads the numbers of messages from a RabbitMQ.
 
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use http::{Request, header::AUTHORIZATION};
-use orlop_contract::queue::{ADMIN_USER, MANAGEMENT_PORT, VHOST};
+use orlop_contract::queue::{ADMIN_USER, ATTEMPTS_MAX, MANAGEMENT_PORT, VHOST, dead, retry};
 use serde::Deserialize;
 
-use super::broker::Broker;
+use super::{amqp::Session, broker::Broker};
 use crate::{cluster::Cluster, forward};
 
 /// A queue that exists on the broker.
@@ -24,6 +24,9 @@ pub(super) async fn queues(
     broker: &Broker,
     cluster: &Cluster,
 ) -> anyhow::Result<Vec<ExistingQueue>> {
+    if broker.is_external {
+        return declared_queues(broker, cluster).await;
+    }
     let password = broker.password(cluster).await?;
     let stream = broker.forward(MANAGEMENT_PORT, cluster).await?;
     let credentials = BASE64_STANDARD.encode(format!("{ADMIN_USER}:{password}"));
@@ -33,4 +36,28 @@ pub(super) async fn queues(
     .header(AUTHORIZATION, format!("Basic {credentials}"));
     let answer = forward::http("list the queues", request, stream).await?;
     Ok(serde_json::from_slice(&answer)?)
+}
+
+/// Asks an external broker over AMQP, which tells only the waiting messages of a named queue.
+async fn declared_queues(broker: &Broker, cluster: &Cluster) -> anyhow::Result<Vec<ExistingQueue>> {
+    let mut session = Session::open(broker, cluster).await?;
+    let mut queues = Vec::new();
+    for declared in &broker.queues {
+        let retries = (1..ATTEMPTS_MAX as usize).map(|number| retry(declared, number));
+        for name in [declared.clone(), dead(declared)]
+            .into_iter()
+            .chain(retries)
+        {
+            let Some(ready) = session.waiting_if_exists(&name).await? else {
+                break;
+            };
+            queues.push(ExistingQueue {
+                name,
+                ready: Some(ready.into()),
+                unacknowledged: None,
+            });
+        }
+    }
+    session.close().await?;
+    Ok(queues)
 }

@@ -10,8 +10,9 @@ use lapin::{
     options::BasicAckOptions,
     types::{AMQPValue, FieldTable, ShortString},
 };
+use orlop_contract::kafka::{CONTENT_TYPE_HEADER, ID_HEADER, Record};
 use orlop_contract::queue::{
-    ADMIN_USER, ATTEMPT_HEADER, DEAD_ERROR_HEADER, DEAD_QUEUE_HEADER, DEAD_REASON_HEADER, dead,
+    ATTEMPT_HEADER, DEAD_ERROR_HEADER, DEAD_QUEUE_HEADER, DEAD_REASON_HEADER, dead,
 };
 use serde::Serialize;
 
@@ -85,7 +86,7 @@ impl Message {
     }
 
     /// Returns the properties of a job that has not been attempted yet.
-    pub(super) fn for_requeue(&self) -> BasicProperties {
+    pub(super) fn for_requeue(&self, user: &str) -> BasicProperties {
         let headers = self.headers();
         let headers: BTreeMap<ShortString, AMQPValue> = headers
             .filter(|(name, _)| is_from_publisher(name.as_str()))
@@ -98,7 +99,7 @@ impl Message {
             .with_delivery_mode(PERSISTENT);
         // The broker accepts only the name of the user that publishes.
         if has_user {
-            properties.with_user_id(ADMIN_USER.into())
+            properties.with_user_id(user.into())
         } else {
             properties
         }
@@ -114,6 +115,8 @@ impl Message {
             reason: self.header(DEAD_REASON_HEADER),
             error: self.header(DEAD_ERROR_HEADER),
             attempts: self.attempts(),
+            priority: *self.0.properties.priority(),
+            key: None,
             content_type: content_type.as_ref().map(|it| it.as_str().to_owned()),
             headers: self
                 .text_headers()
@@ -206,6 +209,11 @@ pub(super) struct View {
     #[serde(skip_serializing_if = "Option::is_none")]
     attempts: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    priority: Option<u8>,
+    /// Key of a Kafka record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     content_type: Option<String>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     headers: BTreeMap<String, String>,
@@ -218,16 +226,49 @@ pub(super) struct View {
     body_base64: Option<String>,
 }
 
+impl TryFrom<Record> for View {
+    type Error = base64::DecodeError;
+
+    fn try_from(record: Record) -> Result<Self, Self::Error> {
+        let Record {
+            key,
+            mut headers,
+            value_base64,
+        } = record;
+        let value = BASE64_STANDARD.decode(&value_base64)?;
+        let body = text_of(&value);
+        Ok(Self {
+            id: headers.remove(ID_HEADER),
+            queue: headers.remove(DEAD_QUEUE_HEADER),
+            reason: headers.remove(DEAD_REASON_HEADER),
+            error: headers.remove(DEAD_ERROR_HEADER),
+            attempts: headers
+                .remove(ATTEMPT_HEADER)
+                .and_then(|it| it.parse().ok()),
+            priority: None,
+            key,
+            content_type: headers.remove(CONTENT_TYPE_HEADER),
+            headers,
+            bytes: value.len(),
+            body_base64: body.is_none().then_some(value_base64),
+            body,
+        })
+    }
+}
+
 impl fmt::Display for View {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let id = self.id.as_deref().unwrap_or("without ID");
         writeln!(f, "message {}", printable(id))?;
         let attempts = self.attempts.map(|attempts| attempts.to_string());
+        let priority = self.priority.map(|priority| priority.to_string());
         let fields = [
             ("queue", &self.queue),
             ("reason", &self.reason),
             ("error", &self.error),
             ("attempts", &attempts),
+            ("priority", &priority),
+            ("key", &self.key),
             ("type", &self.content_type),
         ];
         for (name, value) in fields {
@@ -254,6 +295,8 @@ impl fmt::Display for View {
 
 #[cfg(test)]
 mod tests {
+    use orlop_contract::queue::ADMIN_USER;
+
     use lapin::types::LongString;
 
     use super::*;
@@ -288,9 +331,10 @@ mod tests {
 
     #[test]
     fn a_dead_letter_returns_to_its_queue_without_failed_attempts() {
-        let dead_letter = dead_letter();
+        let mut dead_letter = dead_letter();
+        dead_letter.0.properties = dead_letter.0.properties.clone().with_priority(9);
         assert_eq!(dead_letter.origin("other.dead"), "emails");
-        let properties = dead_letter.for_requeue();
+        let properties = dead_letter.for_requeue("orlop-admin");
         let headers = properties.headers().as_ref().unwrap().inner();
         let names: Vec<_> = headers.keys().map(ShortString::as_str).collect();
         assert_eq!(names, ["tenant"]);
@@ -299,6 +343,7 @@ mod tests {
             properties.message_id().as_ref().unwrap().as_str(),
             "order-7"
         );
+        assert_eq!(properties.priority(), &Some(9));
         assert_eq!(properties.user_id(), &None);
     }
 
@@ -311,7 +356,7 @@ mod tests {
     fn a_requeued_message_has_the_user_of_this_program() {
         let mut message = message(&[], b"");
         message.0.properties = BasicProperties::default().with_user_id("app".into());
-        let properties = message.for_requeue();
+        let properties = message.for_requeue("orlop-admin");
         let user = properties.user_id().as_ref().map(ShortString::as_str);
         assert_eq!(user, Some(ADMIN_USER));
     }

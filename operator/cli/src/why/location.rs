@@ -81,7 +81,7 @@ fn component(spec: &Value, name: &str) -> Option<String> {
 
 /// Returns the field that usually causes this reason.
 fn field(declared: &Value, reason: Option<Reason>) -> String {
-    const ENGINES: [&str; 3] = ["postgres", "valkey", "rabbitmq"];
+    const ENGINES: [&str; 4] = ["postgres", "valkey", "rabbitmq", "kafka"];
     let engine = ENGINES
         .into_iter()
         .find(|engine| declared.get(engine).is_some());
@@ -99,11 +99,15 @@ fn field(declared: &Value, reason: Option<Reason>) -> String {
         Some(Reason::OutOfMemory) => of_engine(".resources.limits.memory"),
         Some(Reason::VolumePending | Reason::DiskFull) => of_engine(".storage"),
         Some(Reason::MemoryFull) => of_engine(".memory"),
+        Some(Reason::ResizeBlocked) if engine == Some("rabbitmq") => of_engine(".nodes"),
         Some(Reason::TooFewZones | Reason::ResizeBlocked) => of_engine(".shards"),
         Some(Reason::ProbeFailing) => ".probes".to_owned(),
         Some(Reason::RestoreRefused) if declared.get("to").is_some() => ".to".to_owned(),
         Some(Reason::DependencyMissing) if declared.get("database").is_some() => String::new(),
         Some(Reason::DependencyMissing | Reason::BindingMissing) => ".uses".to_owned(),
+        Some(Reason::QueueMissing) if declared.pointer("/source/kafka").is_some() => {
+            ".source.kafka.topic".to_owned()
+        }
         Some(Reason::QueueMissing) => ".source.rabbitmq.queue".to_owned(),
         Some(Reason::HandlerFailing) => ".handler".to_owned(),
         Some(Reason::QuotaExceeded) => ".replicas".to_owned(),

@@ -4,6 +4,7 @@
 //! source, [`Perform`] for its commands, and [`Servers`] for its statistics.
 
 mod checks;
+mod kafka;
 mod postgres;
 mod rabbitmq;
 mod valkey;
@@ -47,6 +48,11 @@ macro_rules! clients {
                         &self.$name, reader, sources.$name,
                     ),)?)*
                 }
+            }
+
+            /// The last snapshots of the sources that the reader has named.
+            pub(crate) fn last(&self, reader: &Reader) -> Snapshots {
+                Snapshots { $($($name: PollersOf::<orlop_plan::$source>::last(&self.$name, reader),)?)* }
             }
 
             /// Polls the sources of the reader immediately.

@@ -186,6 +186,11 @@ impl Observed {
         claims.find(|claim| claim.metadata.name.as_deref() == Some(name))
     }
 
+    pub(crate) fn broker(&self, name: &str) -> Option<&BrokerTier> {
+        let mut brokers = self.brokers.iter();
+        brokers.find(|broker| broker.metadata.name.as_deref() == Some(name))
+    }
+
     pub(crate) fn database(&self, name: &str) -> Option<&DatabaseTier> {
         let mut databases = self.databases.iter();
         databases.find(|database| database.metadata.name.as_deref() == Some(name))

@@ -8,9 +8,9 @@ use k8s_openapi::{
         core::v1::{
             Capabilities, Container, DownwardAPIVolumeFile, DownwardAPIVolumeSource, EnvVar,
             EnvVarSource, HTTPGetAction, Lifecycle, LifecycleHandler, LocalObjectReference,
-            ObjectFieldSelector, PodSecurityContext, PodSpec, Probe, ResourceRequirements,
-            SeccompProfile, SecurityContext, SleepAction, Toleration, TopologySpreadConstraint,
-            Volume,
+            ObjectFieldSelector, PodSecurityContext, PodSpec, PodTemplateSpec, Probe,
+            ResourceRequirements, SeccompProfile, SecretKeySelector, SecurityContext, SleepAction,
+            Toleration, TopologySpreadConstraint, Volume,
         },
         policy::v1::PodDisruptionBudgetSpec,
     },
@@ -110,13 +110,51 @@ pub(crate) fn http_probe(
     }
 }
 
+/// Whether the main container has a readiness probe.
+pub(crate) fn has_readiness_probe(template: &PodTemplateSpec) -> bool {
+    let main = template
+        .spec
+        .as_ref()
+        .and_then(|pod| pod.containers.first());
+    main.is_some_and(|main| main.readiness_probe.is_some())
+}
+
 /// The variable `POD_IP`.
 pub(crate) fn own_address() -> EnvVar {
+    from_field("POD_IP", "status.podIP")
+}
+
+pub(crate) fn variable(name: &str, value: impl Into<String>) -> EnvVar {
     EnvVar {
-        name: "POD_IP".to_owned(),
+        name: name.to_owned(),
+        value: Some(value.into()),
+        value_from: None,
+    }
+}
+
+/// A variable with a key of a Secret. Without a required key the pod does not start.
+pub(crate) fn from_secret(name: &str, secret: &str, key: &str, is_required: bool) -> EnvVar {
+    EnvVar {
+        name: name.to_owned(),
+        value: None,
+        value_from: Some(EnvVarSource {
+            secret_key_ref: Some(SecretKeySelector {
+                name: secret.to_owned(),
+                key: key.to_owned(),
+                optional: (!is_required).then_some(true),
+            }),
+            ..EnvVarSource::default()
+        }),
+    }
+}
+
+/// A variable with a field of the pod, such as `metadata.name`.
+pub(crate) fn from_field(name: &str, path: &str) -> EnvVar {
+    EnvVar {
+        name: name.to_owned(),
         value_from: Some(EnvVarSource {
             field_ref: Some(ObjectFieldSelector {
-                field_path: "status.podIP".to_owned(),
+                field_path: path.to_owned(),
                 ..ObjectFieldSelector::default()
             }),
             ..EnvVarSource::default()

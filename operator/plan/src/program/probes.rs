@@ -35,9 +35,9 @@ pub(crate) fn probed(container: Container, probes: &spec::Probes, port: &str) ->
     }
 }
 
-/// Adds the probes to a sidecar. The kubelet delays the later containers only for a startup probe,
+/// Adds the probes to a sidecar, or to another container without a port. The kubelet delays the later containers only for a startup probe,
 /// so a sidecar with any probe gets one.
-pub(super) fn probed_sidecar(container: Container, probes: &spec::SidecarProbes) -> Container {
+pub(crate) fn probed_sidecar(container: Container, probes: &spec::SidecarProbes) -> Container {
     let spec::SidecarProbes {
         startup: declared,
         readiness,

@@ -12,7 +12,7 @@ use orlop_crds::{PruneRecord, release::ReleaseRecord};
 use super::RevisionState;
 use crate::{
     Observed,
-    kube::{diagnosis, labels},
+    kube::{diagnosis, labels, pods},
     release::revision::Revision,
 };
 
@@ -57,6 +57,16 @@ fn revision_state(deployment: &Deployment, pods: &[&Pod]) -> RevisionState {
     let status = deployment.status.as_ref();
     let replicas = deployment.spec.as_ref().and_then(|spec| spec.replicas);
     let ready = status.and_then(|status| status.ready_replicas).unwrap_or(0);
+    // A pod without a probe is ready as soon as it runs, also if it crashes a second later.
+    let is_unprobed = deployment.spec.as_ref().is_some_and(|spec| {
+        spec.min_ready_seconds.is_some() && !pods::has_readiness_probe(&spec.template)
+    });
+    let available = status.and_then(|status| status.available_replicas);
+    let ready = if is_unprobed {
+        available.unwrap_or(0)
+    } else {
+        ready
+    };
     let was_available = diagnosis::deployment_condition(deployment, "Progressing")
         .is_some_and(|condition| condition.reason.as_deref() == Some("NewReplicaSetAvailable"));
     let replacement_mark = pod_replacement_mark(deployment).and_then(|mark| mark.parse().ok());

@@ -1,9 +1,13 @@
 //! BrokerTier: its objects, the commands for the broker, and its status.
 
+mod cluster;
+mod external;
+mod kafka;
+
 use std::{collections::BTreeSet, fs};
 
 use jiff::{SignedDuration, Timestamp};
-use orlop_crds::{BrokerTier, DeletionPolicy, Reason};
+use orlop_crds::{BrokerTier, DeletionPolicy, Reason, broker_tier::RabbitMq};
 use orlop_plan::{
     Action, Entropy, Kind, ObjectName, ReadFailure, Snapshots,
     broker::{
@@ -65,6 +69,7 @@ pub(crate) fn execute(reading: &mut BrokerReading, action: broker::Action) {
     match action {
         broker::Action::PutVhost => {
             reading.vhosts.insert("orlop".to_owned());
+            reading.has_quorum_default = true;
         }
         broker::Action::PutUser { name, user } => {
             reading.users.insert(name, user);
@@ -81,7 +86,14 @@ pub(crate) fn execute(reading: &mut BrokerReading, action: broker::Action) {
         broker::Action::DeclareQueue { name } => {
             reading.queues.insert(name, quorum());
         }
+        broker::Action::AddMember(_) | broker::Action::RemoveMember(_) => {
+            panic!("a broker with one node must not {action}")
+        }
     }
+}
+
+fn rabbitmq(simulation: &mut Simulation) -> &mut RabbitMq {
+    simulation.tier.spec.rabbitmq.as_mut().unwrap()
 }
 
 fn quorum() -> Queue {
@@ -314,10 +326,7 @@ fn a_short_silence_does_not_change_the_status() {
 #[test]
 fn a_removed_queue_is_kept_and_reported() {
     let mut simulation = Simulation::settled();
-    simulation
-        .tier
-        .spec
-        .rabbitmq
+    rabbitmq(&mut simulation)
         .queues
         .retain(|queue| queue.name != "parcels");
     simulation.pass();
@@ -334,10 +343,10 @@ fn a_removed_queue_is_kept_and_reported() {
 #[test]
 fn validation_repeats_the_checks_of_the_schema() {
     let mut simulation = Simulation::new();
-    simulation.tier.spec.rabbitmq.nodes = Some(3);
+    rabbitmq(&mut simulation).nodes = Some(2);
     assert_eq!(simulation.next_ready().0, Reason::InvalidSpec);
     assert_eq!(simulation.plan().writes, []);
     let mut simulation = Simulation::new();
-    simulation.tier.spec.rabbitmq.queues[0].name = "letters.*".to_owned();
+    rabbitmq(&mut simulation).queues[0].name = "letters.*".to_owned();
     assert_eq!(simulation.next_ready().0, Reason::InvalidSpec);
 }

@@ -21,6 +21,9 @@ mod programs;
 mod released;
 mod render;
 mod restores;
+#[path = "../simulator/seed.rs"]
+#[expect(dead_code, reason = "the simulator uses the rest")]
+mod seed;
 mod standbys;
 mod tier;
 mod toy;

@@ -12,7 +12,7 @@ use orlop_plan::{
     Action, Answer, Entropy, Images, Kind, Object, ObjectName, Observed, Owner, Plan, RabbitMqTask,
     Reconcile, Reconciler, Settings, Snapshot, Snapshots, Sources, ValkeyNode, Write,
     broker::{
-        BrokerReading, History, QueueStatistics,
+        BrokerReading, QueueStatistics,
         reading::{Queue, User},
     },
     cache::{
@@ -237,6 +237,7 @@ impl ReleasedCluster {
                 let reading = self.brokers.get_mut(tier_of(&source.host)).unwrap();
                 execute(reading, action);
             }
+            Action::Kafka(task) => panic!("no release has Kafka: {task:?}"),
             Action::Postgres(task) => panic!("a database gets the command {}", task.path),
             Action::Valkey(task) => panic!("a complete cache gets the command {:?}", task.action),
         }
@@ -332,20 +333,18 @@ fn broker_reading(definitions: &Value) -> BrokerReading {
     let permissions = list("permissions").map(|it| (text(it, "user"), parse(it.clone())));
     let policies = list("policies").map(|it| (text(it, "name"), parse(it.clone())));
     let queues = list("queues").map(|it| (text(it, "name"), queue(it)));
-    let queues = queues.collect();
-    let mut history = History::default();
-    history.push(now(), &queues);
-    BrokerReading {
+    let mut reading = BrokerReading {
         vhosts: list("vhosts").map(|it| text(it, "name")).collect(),
         users: list("users")
             .map(|it| (text(it, "name"), user(it)))
             .collect(),
         permissions: permissions.collect(),
         policies: policies.collect(),
-        queues,
-        history,
+        queues: queues.collect(),
         ..BrokerReading::default()
-    }
+    };
+    reading.record(now());
+    reading
 }
 
 fn text(value: &Value, field: &str) -> String {

@@ -210,7 +210,7 @@ pub(crate) fn answer<T>(value: T, at: Timestamp) -> Snapshot<T> {
     }
 }
 
-fn status_of_set(is_ready: bool) -> Value {
+pub(crate) fn status_of_set(is_ready: bool) -> Value {
     let ready = i32::from(is_ready);
     json!({"replicas": 1, "readyReplicas": ready, "updatedReplicas": ready, "observedGeneration": 1})
 }

@@ -156,7 +156,7 @@ fn edit_platform(simulation: &mut Simulation, change: impl FnOnce(&mut AppPlatfo
 /// The handler of the workers may have been removed.
 fn keep_handlers(spec: &mut AppPlatformSpec) {
     for worker in &mut spec.workers {
-        let handler = &mut worker.spec.handler.http.service;
+        let handler = &mut worker.spec.handler.as_mut().unwrap().http.service;
         if spec.services.iter().all(|service| service.name != *handler) {
             handler.clone_from(&spec.services[0].name);
         }

@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, clippy::panic)]
 
 mod configuration;
+mod own_consumers;
 mod release;
 mod simulated_pool;
 mod volumes;
@@ -122,7 +123,7 @@ fn a_missing_dependency_is_reported() {
         "{message}"
     );
     let (reason, message) =
-        without(|simulation| simulation.pool.spec.source.rabbitmq.queue = "missing".into());
+        without(|it| it.pool.spec.source.rabbitmq.as_mut().unwrap().queue = "missing".into());
     assert_eq!(reason, Reason::QueueMissing);
     assert!(
         message.contains("queue 'missing' is not declared"),

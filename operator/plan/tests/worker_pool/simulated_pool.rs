@@ -194,7 +194,7 @@ impl SimulatedPool {
             ..broker::BrokerReading::default()
         };
         reading.queues.insert("jobs".to_owned(), queue);
-        reading.history.push(self.now, &reading.queues);
+        reading.record(self.now);
         self.observed.snapshots.rabbitmq = Some(Snapshot {
             answer: Some(Answer {
                 at: self.now,

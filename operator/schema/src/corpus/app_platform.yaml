@@ -297,7 +297,8 @@ spec:
       cache: {class: order}
       access: [{name: all, roles: [anonymous], allow: [Read], where: [{field: owner, claim: sub}, {field: state, values: [open]}]}]
       events:
-      - {name: made, when: Created, publish: {broker: mq, queue: emails}, payload: [title]}
+      - {name: made, when: Created, publish: {broker: mq, queue: emails, priority: 8}, payload: [title]}
+      - {name: gone, when: Deleted, publish: {broker: log, topic: orders}}
     - name: OrderItem
       partOf: {type: Order, inverse: items}
     - name: Customer
@@ -506,3 +507,51 @@ spec:
           region: eu-west-1
           secretName: bucket-keys
       resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: AppPlatform
+metadata: {name: streams}
+spec:
+  databases: [{name: db, postgres: {}}]
+  brokers:
+  - name: log
+    kafka:
+      image: registry.example/shop/kafka:4.3
+      nodes: 3
+      storage: 2Gi
+      storageClassName: fast
+      resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
+      topics:
+      - name: orders
+        partitions: 3
+        retention: 24h
+        retry: {attempts: 3, backoff: 100ms, maxBackoff: 24h}
+        deadLetter: {keep: 24h}
+      - {name: plain}
+  - {name: small, kafka: {resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}}}
+  - {name: managed, external: {secretName: access}}
+  - {name: own, kafka: {}}
+  workers:
+  - name: billing
+    source: {kafka: {broker: own, topic: orders, group: billing}}
+    image: consumer
+    command: [/bin/consume]
+    args: [--all]
+    probes:
+      startup: &request
+        httpGet: {path: /ready, port: 9000}
+        initialDelaySeconds: 1
+        periodSeconds: 5
+        timeoutSeconds: 3
+        failureThreshold: 4
+      readiness: *request
+      liveness: *request
+    uses: [{name: db}]
+  - name: listener
+    source: {rabbitmq: {broker: managed, queue: celery}}
+    image: consumer
+    probes: {startup: &connection {tcpSocket: {port: 9001}}, readiness: *connection, liveness: *connection}
+  - name: local
+    source: {rabbitmq: {broker: managed, queue: celery}}
+    image: consumer
+    probes: {startup: &program {exec: {command: [/bin/check]}}, readiness: *program, liveness: *program}

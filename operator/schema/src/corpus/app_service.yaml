@@ -105,6 +105,7 @@ spec:
   - {name: db, database: {name: shop-db}}
   - {name: cache, cache: {name: shop-cache}}
   - {name: mq, broker: {name: shop-mq}}
+  - {name: log, kafka: {name: shop-log}}
 ---
 apiVersion: orlop.dev/v1alpha1
 kind: AppService
@@ -159,7 +160,8 @@ spec:
       cache: {class: order}
       access: [{name: all, roles: [anonymous], allow: [Read], where: [{field: owner, claim: sub}, {field: state, values: [open]}]}]
       events:
-      - {name: made, when: Created, publish: {broker: mq, queue: emails}, payload: [title]}
+      - {name: made, when: Created, publish: {broker: mq, queue: emails, priority: 8}, payload: [title]}
+      - {name: gone, when: Deleted, publish: {broker: log, topic: orders}}
     - name: OrderItem
       partOf: {type: Order, inverse: items}
     - name: Customer

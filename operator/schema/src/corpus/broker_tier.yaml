@@ -31,3 +31,34 @@ metadata: {name: small}
 spec:
   rabbitmq:
     resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: BrokerTier
+metadata: {name: log}
+spec:
+  kafka:
+    image: registry.example/shop/kafka:4.3
+    nodes: 3
+    storage: 2Gi
+    storageClassName: fast
+    resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
+    topics:
+    - name: orders
+      partitions: 3
+      retention: 24h
+      retry: {attempts: 3, backoff: 100ms, maxBackoff: 24h}
+      deadLetter: {keep: 24h}
+    - {name: plain}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: BrokerTier
+metadata: {name: small-log}
+spec:
+  kafka:
+    resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: BrokerTier
+metadata: {name: managed}
+spec:
+  external: {secretName: access}

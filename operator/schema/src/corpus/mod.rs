@@ -10,6 +10,7 @@
 )]
 
 mod application;
+mod brokers;
 mod databases;
 mod fields;
 mod location;

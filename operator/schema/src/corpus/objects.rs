@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Case, application, databases, tiers};
+use super::{Case, application, brokers, databases, tiers};
 use crate::Kind;
 
 pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
@@ -31,6 +31,8 @@ pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
             ));
             relations.extend(of_seed(0, pod_options("/spec", "spec")));
             relations.extend(of_seed(0, tiers::retry()));
+            let fields = ["spec", "spec.rabbitmq.nodes", "spec.kafka.nodes"];
+            relations.extend(of_seed(1, brokers::engines("/spec", fields)));
         }
         "CacheTier" => {
             relations.extend(of_seed(0, name_lengths(47)));
@@ -60,6 +62,7 @@ pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
             relations.extend(of_seed(0, resources("/spec/resources", "spec.resources")));
             relations.extend(of_seed(0, pod_options("/spec", "spec")));
             relations.extend(of_seed(0, tiers::workers()));
+            relations.extend(of_seed(2, brokers::own_consumer("/spec", "spec")));
             relations.extend(of_seed(0, promotion()));
         }
         other => unreachable!("{other} has relations"),
@@ -108,6 +111,17 @@ fn of_application() -> Vec<(usize, Relation<'static>)> {
         "spec.databases[0].backup.store",
     );
     relations.extend(of_seed(3, store));
+    let fields = [
+        "spec.brokers[1]",
+        "spec.brokers[1].rabbitmq.nodes",
+        "spec.brokers[1].kafka.nodes",
+    ];
+    relations.extend(of_seed(4, brokers::engines("/spec/brokers/1", fields)));
+    relations.extend(of_seed(
+        4,
+        brokers::own_consumer("/spec/workers/0", "spec.workers[0]"),
+    ));
+    relations.extend(of_seed(4, brokers::references()));
     relations
 }
 

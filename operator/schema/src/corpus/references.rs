@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::location::Location;
 
 /// Each such field with the lists that can contain the named component. `*` means every entry.
-const REFERENCES: [(&str, &[&str]); 7] = [
+const REFERENCES: [(&str, &[&str]); 9] = [
     (
         "spec.services[].uses[].name",
         &["/spec/services", "/spec/databases"],
@@ -15,6 +15,8 @@ const REFERENCES: [(&str, &[&str]); 7] = [
     ("spec.apis[].database", &["/spec/databases"]),
     ("spec.apis[].cache", &["/spec/caches"]),
     ("spec.workers[].source.rabbitmq.broker", &["/spec/brokers"]),
+    ("spec.workers[].source.kafka.broker", &["/spec/brokers"]),
+    ("spec.workers[].uses[].name", &["/spec/databases"]),
     (QUEUE, &["/spec/brokers/*/rabbitmq/queues"]),
     ("spec.workers[].handler.http.service", &["/spec/services"]),
 ];
@@ -23,24 +25,37 @@ const REFERENCES: [(&str, &[&str]); 7] = [
 const QUEUE: &str = "spec.workers[].source.rabbitmq.queue";
 
 /// Lists whose length is limited by the number of other components, which is below `maxItems`.
-const BOUNDED_BY_OTHERS: [&str; 2] = ["spec.services[].uses", "spec.jobs[].uses"];
+const BOUNDED_BY_OTHERS: [&str; 3] = [
+    "spec.services[].uses",
+    "spec.jobs[].uses",
+    "spec.workers[].uses",
+];
 
 /// Longest name of a component. A field that names a component allows longer names, because the same
 /// field of the component's kind names an object.
 const COMPONENT_CHARS_MAX: usize = 20;
+/// Longest name of a declared queue. Only a queue of an own consumer can have a longer one.
+const QUEUE_CHARS_MAX: usize = 40;
 
 pub(super) fn is_bounded_by_others(schema_path: &str) -> bool {
     BOUNDED_BY_OTHERS.contains(&schema_path)
 }
 
-/// Whether the value is longer than the name of any component.
+/// Whether the value names something that the seed cannot have: it is longer than the name of any
+/// component or queue, or it is a source of another engine.
 pub(super) fn is_beyond_components(location: &Location<'_>, value: &Value) -> bool {
     let path = location.schema_path();
-    let is_reference = path != QUEUE && REFERENCES.iter().any(|(reference, _)| *reference == path);
-    is_reference
-        && value
-            .as_str()
-            .is_some_and(|text| text.chars().count() > COMPONENT_CHARS_MAX)
+    let is_reference = REFERENCES.iter().any(|(reference, _)| *reference == path);
+    let chars_max = if path == QUEUE {
+        QUEUE_CHARS_MAX
+    } else {
+        COMPONENT_CHARS_MAX
+    };
+    let is_too_long = value
+        .as_str()
+        .is_some_and(|text| text.chars().count() > chars_max);
+    let is_source = matches!(&*path, "spec.source" | "spec.workers[].source");
+    is_reference && is_too_long || is_source && value.get("kafka").is_some()
 }
 
 /// Returns the seed with another value at `location`. If it is a reference, renames its target too.

@@ -81,3 +81,43 @@ spec:
   replicas: 3
   release: {promote: {after: 10s}}
   resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: WorkerPool
+metadata: {name: own}
+spec:
+  source: {kafka: {broker: log, topic: orders, group: billing}}
+  image: consumer
+  command: [/bin/consume]
+  args: [--all]
+  probes:
+    startup: &request
+      httpGet: {path: /ready, port: 9000}
+      initialDelaySeconds: 1
+      periodSeconds: 5
+      timeoutSeconds: 3
+      failureThreshold: 4
+    readiness: *request
+    liveness: *request
+  uses:
+  - {name: api, service: {name: shop-api}, port: 80}
+  - {name: db, database: {name: shop-db}}
+  - {name: cache, cache: {name: shop-cache}}
+  - {name: mq, broker: {name: shop-mq}}
+  - {name: log, kafka: {name: shop-log}}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: WorkerPool
+metadata: {name: listener}
+spec:
+  source: {rabbitmq: {broker: mq, queue: celery}}
+  image: consumer
+  probes: {startup: &connection {tcpSocket: {port: 9001}}, readiness: *connection, liveness: *connection}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: WorkerPool
+metadata: {name: local}
+spec:
+  source: {rabbitmq: {broker: mq, queue: celery}}
+  image: consumer
+  probes: {startup: &program {exec: {command: [/bin/check]}}, readiness: *program, liveness: *program}

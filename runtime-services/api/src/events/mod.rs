@@ -20,7 +20,7 @@
 //!   deletion of the row. It concerns at most [`BATCH_MAX`] messages, and up to as many for each
 //!   queue that has stopped confirming. The broker and the database commit separately, so no order
 //!   of the two steps avoids it. Consumers recognise such messages by their `message-id`, which
-//!   `orlop-worker` passes on as `Idempotency-Key`.
+//!   `orlop-worker` passes on as `Orlop-Message-Id`.
 //!
 //! While the broker reports an alarm (`connection.blocked`), the relay keeps its connection and
 //! waits for the open confirms. It sends nothing new and publishes nothing again.
@@ -29,17 +29,21 @@
 //! are consumed. A second queue with copies of all messages may accept a message that the first
 //! queue rejects, which would lose it.
 
+mod broker;
 mod metrics;
 mod outbox;
 mod publisher;
+mod rabbitmq;
 mod relay;
 
 use serde_json::Value;
 use tokio_postgres::{Error, Transaction, types::Type};
 use uuid::Uuid;
 
+pub use broker::{Broker, BrokerError, Connection, Message, Outcome, Receipt};
 pub use metrics::Metrics;
-pub use publisher::{BATCH_MAX, BrokerError};
+pub use publisher::BATCH_MAX;
+pub use rabbitmq::RabbitMq;
 pub use relay::{Relay, Waker};
 
 /// Table of the events. The migration creates it.
@@ -51,12 +55,17 @@ create table if not exists orlop_outbox (
     subject text not null,
     body text not null,
     trace text,
-    created timestamptz not null default now()
+    created timestamptz not null default now(),
+    priority smallint
 );
 ";
 
-const INSERT: &str = "insert into orlop_outbox (id, queue, subject, body, trace)
-    values ($1, $2, $3, $4, $5)";
+/// Completes a table of a released version. Its relays keep working, and ignore the column.
+pub const ADD_PRIORITY: &str =
+    "alter table orlop_outbox add column if not exists priority smallint";
+
+const INSERT: &str = "insert into orlop_outbox (id, queue, subject, body, trace, priority)
+    values ($1, $2, $3, $4, $5, $6)";
 
 /// Event to publish.
 #[derive(Clone, Debug, PartialEq)]
@@ -67,6 +76,7 @@ pub struct NewEvent {
     pub body: Value,
     /// `traceparent` of the request (W3C Trace Context).
     pub traceparent: Option<String>,
+    pub priority: Option<u8>,
 }
 
 /// Adds an event to the outbox and returns its message id.
@@ -88,6 +98,7 @@ pub async fn insert(transaction: &Transaction<'_>, event: &NewEvent) -> Result<U
                 (&event.subject, Type::TEXT),
                 (&body, Type::TEXT),
                 (&event.traceparent, Type::TEXT),
+                (&event.priority.map(i16::from), Type::INT2),
             ],
         )
         .await?;

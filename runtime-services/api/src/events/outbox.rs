@@ -7,7 +7,7 @@ use tokio_postgres::{
     types::{ToSql, Type},
 };
 
-use super::publisher::Message;
+use super::broker::Message;
 use crate::store::pool;
 
 /// Time after which the server ends the session of a process that is stuck, so that another relay
@@ -16,7 +16,7 @@ const SESSION_TIMEOUT_MILLIS: &str = "15000";
 
 /// Key of the lock. A relay of the first release holds the same lock during a transaction.
 const LOCK_KEY: &str = "hashtextextended(current_schema() || '.orlop_outbox', 0)";
-const SELECT: &str = "select position, id, queue, subject, body, trace from orlop_outbox
+const SELECT: &str = "select position, id, queue, subject, body, trace, priority from orlop_outbox
     where queue <> all($1) and subject <> all($2) order by position limit $3";
 const DELETE: &str = "delete from orlop_outbox where position = any($1)";
 /// The count stops at 10,001, so that a long outbox does not make it slow.
@@ -110,7 +110,9 @@ impl Outbox {
 }
 
 fn message(row: &Row) -> Result<Message, Error> {
+    let priority: Option<i16> = row.try_get("priority")?;
     Ok(Message {
+        priority: priority.and_then(|it| it.try_into().ok()),
         position: row.try_get("position")?,
         id: row.try_get("id")?,
         queue: row.try_get("queue")?,

@@ -7,7 +7,6 @@ use std::{
 };
 
 use deadpool_postgres::Pool;
-use lapin::uri::AMQPUri;
 use thiserror::Error;
 use tokio::{
     sync::Notify,
@@ -16,9 +15,10 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::{
+    broker::{Broker, BrokerError, Message, Outcome},
     metrics::Metrics,
     outbox::{Outbox, OutboxError},
-    publisher::{self, BrokerError, Message, Outcome, Publisher},
+    publisher::Publisher,
 };
 
 /// Interval for messages of a process that ended before it woke its relay.
@@ -67,7 +67,7 @@ impl Waker {
 #[derive(Debug)]
 pub struct Relay {
     database: Pool,
-    broker: AMQPUri,
+    broker: Box<dyn Broker>,
     outbox: Option<Outbox>,
     publisher: Option<Publisher>,
     /// Positions of confirmed messages that are not deleted yet.
@@ -98,14 +98,10 @@ enum Pass {
 }
 
 impl Relay {
-    /// Creates a relay for the broker `amqp://user:password@host:port/vhost`.
-    ///
-    /// # Errors
-    /// If the URL is not valid.
-    pub fn new(database: Pool, broker: &str, metrics: Metrics) -> Result<Self, BrokerError> {
-        Ok(Self {
+    pub fn new(database: Pool, broker: Box<dyn Broker>, metrics: Metrics) -> Self {
+        Self {
             database,
-            broker: publisher::parse(broker)?,
+            broker,
             outbox: None,
             publisher: None,
             confirmed: Vec::new(),
@@ -115,7 +111,7 @@ impl Relay {
             measured: None,
             metrics,
             waker: Waker::default(),
-        })
+        }
     }
 
     pub fn waker(&self) -> Waker {
@@ -215,7 +211,7 @@ impl Relay {
         let is_usable = |publisher: &Publisher| publisher.is_connected() || !publisher.is_idle();
         if !self.publisher.as_ref().is_some_and(is_usable) {
             self.publisher = None;
-            self.publisher = Some(Publisher::open(&self.broker).await?);
+            self.publisher = Some(Publisher::open(&*self.broker).await?);
         }
         Ok(())
     }

@@ -190,22 +190,27 @@ async fn create_internal_tables(
     schema: &str,
 ) -> Result<(), MigrateError> {
     // `create index if not exists` locks its table even if the index exists.
-    let count = "select count(to_regclass(name)) from unnest(array[
+    let state = "select count(to_regclass(name)) = 4, exists(select from pg_attribute
+            where attrelid = to_regclass('orlop_outbox') and attname = 'priority')
+        from unnest(array[
         'orlop_catalogue', 'orlop_idempotency', 'orlop_cache_trust', 'orlop_outbox']) as name";
-    let rows = session.query_typed(count, &[]).await?;
-    let existing: Option<i64> = rows.first().map(|row| row.try_get(0)).transpose()?;
-    if existing == Some(4) {
+    let state = session.query_typed_one(state, &[]).await?;
+    let (has_tables, has_priority): (bool, bool) = (state.try_get(0)?, state.try_get(1)?);
+    if has_tables && has_priority {
         return Ok(());
     }
     let transaction = begin(session, schema).await?;
-    transaction
-        .batch_execute(&format!(
+    if !has_tables {
+        let tables = format!(
             "create schema if not exists \"{schema}\"; {CATALOGUE} {} {} {}",
             idempotency::SCHEMA,
             crate::cache::SCHEMA,
             crate::events::SCHEMA,
-        ))
-        .await?;
+        );
+        transaction.batch_execute(&tables).await?;
+    }
+    let priority = crate::events::ADD_PRIORITY;
+    transaction.batch_execute(priority).await?;
     Ok(transaction.commit().await?)
 }
 

@@ -19,6 +19,7 @@ pub(super) async fn publish(
         for row in rows {
             let event = NewEvent {
                 queue: event.queue.clone(),
+                priority: event.priority,
                 subject: format!("{}:{}", entity.table, row.id),
                 body: body(entity, event, row)?,
                 traceparent: Context::current().map(|it| it.to_string()),

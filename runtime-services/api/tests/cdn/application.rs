@@ -178,12 +178,11 @@ impl Api {
             database_read: None,
             redis_url: None,
             redis_nodes: None,
-            amqp_url: None,
             purge_url: cdn.map(|cdn| format!("http://{cdn}/purge")),
             administrator: None,
             purge_token: cdn.map(|_| "token\n".to_owned()),
         };
-        let service = Service::bind(config(spec), &addresses).await.unwrap();
+        let service = Service::bind(config(spec), &addresses, None).await.unwrap();
         let stop = CancellationToken::new();
         let api = Self {
             client: Client(service.address().unwrap()),

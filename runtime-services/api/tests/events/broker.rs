@@ -32,6 +32,7 @@ pub(crate) struct Job {
     pub(crate) message_id: String,
     pub(crate) content_type: String,
     pub(crate) persistent: bool,
+    pub(crate) priority: Option<u8>,
     pub(crate) traceparent: Option<String>,
     pub(crate) body: serde_json::Value,
 }
@@ -100,6 +101,7 @@ impl Queue {
                 message_id: text(properties.message_id()),
                 content_type: text(properties.content_type()),
                 persistent: *properties.delivery_mode() == Some(2),
+                priority: *properties.priority(),
                 traceparent,
                 body: serde_json::from_slice(&message.data).unwrap(),
             });

@@ -294,3 +294,32 @@ async fn a_missing_queue_delays_only_its_own_events() {
     .await;
     assert_eq!(missing.take().await.len(), 100);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs postgresql and a RabbitMQ, see above"]
+async fn the_outbox_of_a_released_version_keeps_its_events_and_gets_priorities() {
+    let postgres = Postgres::start().await;
+    let (queue, proxy) = (Queue::named("test-priority").await, broker::proxy().await);
+    let environment = vec![("AMQP_URL", broker::url_through(&proxy))];
+    let mut program = Program::start(&postgres, ("test-none", &queue.name), environment).await;
+    let (api, database) = (program.api, database(&postgres).await);
+    let post = async |value: i64| {
+        api.post("/api/tickets", &json!({"value": value}))
+            .await
+            .expect(201);
+    };
+    post(1).await;
+    program.kill();
+    let as_released = "alter table orlop_outbox drop column priority";
+    database.batch_execute(as_released).await.unwrap();
+    program.restart().await;
+    post(2).await;
+    queue.create().await;
+    until("the outbox is empty", async || {
+        waiting(&database).await == 0
+    })
+    .await;
+    let jobs = queue.take().await;
+    let jobs: Vec<_> = jobs.iter().map(|it| (change(it).1, it.priority)).collect();
+    assert_eq!(jobs, [(2, Some(9)), (1, None)]);
+}

@@ -24,7 +24,7 @@ pub(crate) struct Program {
 }
 
 /// The type `Counter` publishes its creations and updates to the first queue. The type `Ticket`
-/// publishes its creations to the second queue.
+/// publishes its creations to the second queue, with a priority.
 fn config(counters: &str, tickets: &str) -> Value {
     let access = json!([{"name": "all", "roles": ["anonymous"], "allow": ["Read", "Write"]}]);
     let event = |name: &str, when: &str, queue: &str| {
@@ -35,6 +35,8 @@ fn config(counters: &str, tickets: &str) -> Value {
             "payload": ["id", "value"],
         })
     };
+    let mut urgent = event("created", "Created", tickets);
+    urgent["publish"]["priority"] = json!(9);
     json!({
         "name": "events",
         "basePath": "/api",
@@ -55,7 +57,7 @@ fn config(counters: &str, tickets: &str) -> Value {
                 "name": "Ticket",
                 "fields": [{"name": "value", "type": "Int"}],
                 "access": access,
-                "events": [event("created", "Created", tickets)],
+                "events": [urgent],
             },
         ],
     })

@@ -98,7 +98,6 @@ impl TestServer {
             redis_url: redis.map(Redis::url),
             redis_nodes: None,
             // No broker listens there, so events stay in the outbox.
-            amqp_url: Some("amqp://127.0.0.1:1".into()),
             purge_url: None,
             purge_token: None,
             administrator: Some(Administrator {
@@ -106,9 +105,14 @@ impl TestServer {
                 password: format!("{}\n", ADMINISTRATOR.1),
             }),
         };
-        let service = Service::bind(Config::new(settings).unwrap(), &addresses)
-            .await
-            .unwrap();
+        let broker = orlop_api::events::RabbitMq::new("amqp://127.0.0.1:1", None).unwrap();
+        let service = Service::bind(
+            Config::new(settings).unwrap(),
+            &addresses,
+            Some(Box::new(broker)),
+        )
+        .await
+        .unwrap();
         let stop = CancellationToken::new();
         Self {
             api: Client(service.address().unwrap()),

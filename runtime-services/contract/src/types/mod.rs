@@ -28,6 +28,8 @@ pub(crate) use validate::{Problems, access::check_callers};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::kafka;
+
 /// Pattern for names of types.
 pub const TYPE_NAME: &str = "^[A-Z][A-Za-z0-9]*$";
 /// Pattern for names of fields, relations, indexes, access rules and events.
@@ -292,7 +294,7 @@ impl EventOn {
     }
 }
 
-/// Queue of a job.
+/// Queue or topic of a job.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Publish {
@@ -301,9 +303,28 @@ pub struct Publish {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 52), regex(pattern = LABEL))]
     pub broker: Option<String>,
-    /// Name of a queue of this broker.
+    /// Name of a queue of a RabbitMQ broker. Exactly one of `queue` and `topic` must be set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 40), regex(pattern = LABEL))]
-    pub queue: String,
+    pub queue: Option<String>,
+    /// Name of a topic of a Kafka broker. The key of each record is the id of the object. Exactly one
+    /// of `queue` and `topic` must be set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = kafka::NAME_CHARS_MAX), regex(pattern = kafka::NAME))]
+    pub topic: Option<String>,
+    /// Priority in the `queue`. Jobs with a higher number start first. Default: 4.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0, max = 31))]
+    pub priority: Option<i32>,
+}
+
+impl Publish {
+    /// Name of the queue or of the topic.
+    #[must_use]
+    pub fn destination(&self) -> &str {
+        let name = self.queue.as_ref().or(self.topic.as_ref());
+        name.map(String::as_str).unwrap_or_default()
+    }
 }
 
 #[allow(

@@ -243,7 +243,9 @@ pub struct ModelEvent {
     /// Declared name.
     pub name: String,
     pub on: EventOn,
+    /// Name of the queue or of the topic.
     pub queue: String,
+    pub priority: Option<u8>,
     /// Members of the JSON object that the job contains. Never empty.
     pub payload: Vec<String>,
 }

@@ -15,6 +15,7 @@ mod handler;
 mod jobs;
 mod messages;
 mod postponement;
+mod priorities;
 mod proxy;
 mod queues;
 #[path = "../../../api/tests/support/stalls.rs"]

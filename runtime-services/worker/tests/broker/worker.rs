@@ -55,6 +55,11 @@ impl Setup {
         self
     }
 
+    pub(crate) fn one_at_a_time(mut self) -> Self {
+        self.config.concurrency = 1;
+        self
+    }
+
     pub(crate) fn drain(mut self, time: Duration) -> Self {
         self.config.drain_millis = time.into();
         self

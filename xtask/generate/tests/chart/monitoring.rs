@@ -14,12 +14,13 @@ const ENABLED: [&str; 4] = [
 ];
 
 /// Files that register or read metrics, and the prefixes that they add to the names.
-const SOURCES: [(&str, &[&str]); 16] = [
+const SOURCES: [(&str, &[&str]); 17] = [
     (
         "operator/controller/src/metrics.rs",
         &["", "controller_runtime_", "workqueue_"],
     ),
     ("operator/controller/src/gauges.rs", &[""]),
+    ("operator/controller/src/gauges/pools.rs", &[""]),
     ("operator/controller/src/gauges/status.rs", &[""]),
     (
         "operator/controller/src/protocols/rabbitmq/metrics.rs",

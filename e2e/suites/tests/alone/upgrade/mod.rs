@@ -17,7 +17,8 @@ use orlop_suites::{
     Cache, Cluster, ClusterClient, JobQueue, Load, OPERATOR_NAMESPACE, Operator, ProxyClient,
     RequestStream, Shop, TestNamespace, Visits, WAIT_MAX,
     database::{Database, Ledger},
-    document, figure_seconds, fixture, in_namespace, observe_for, ready_object, with,
+    document, eventually_intact, figure_seconds, fixture, in_namespace, observe_for, process,
+    ready_object, with,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -128,6 +129,7 @@ async fn upgrade(namespace: &TestNamespace, released: &Version, current: &Versio
     commands_still_work(namespace, released).await?;
     let manifest = Box::pin(the_database_gets_standbys_and_a_backup(namespace, manifest)).await?;
     shop.has_everything(&visits).await?;
+    Box::pin(the_broker_grows_and_loses_its_old_node(namespace)).await?;
     Box::pin(the_cache_gets_a_proxy_and_grows(namespace, manifest)).await
 }
 
@@ -153,6 +155,31 @@ async fn the_database_gets_standbys_and_a_backup(
     ledger.verify(&access).await?;
     ready_object(namespace, &shop, WAIT_MAX).await?;
     Ok(shop)
+}
+
+/// The new nodes get the old image. The jobs are then counted on them, while the old node is stopped.
+async fn the_broker_grows_and_loses_its_old_node(namespace: &TestNamespace) -> Result<()> {
+    let broker = with(fixture("broker")?, "/spec/rabbitmq/nodes", json!(3))?;
+    let before = data_containers(namespace).await?.remove("broker-0");
+    namespace.start(&broker).await?;
+    let now = data_containers(namespace).await?.remove("broker-0");
+    ensure!(now == before, "the growth has restarted the first node");
+    let old = namespace.api::<Pod>().get("broker-0").await?;
+    let _paused = process::Paused::all(&[old])?;
+    eventually_intact(WAIT_MAX, "the new nodes have all jobs", async || {
+        let mut ready = 0;
+        for node in ["broker-mq1-0", "broker-mq2-0"] {
+            let node = namespace.api::<Pod>().get(node).await?;
+            ready += JobQueue::of(namespace)
+                .await?
+                .on_node(&node)?
+                .count("messages_ready")
+                .await?;
+        }
+        ensure!(ready == JOBS, "they have {ready}");
+        Ok(())
+    })
+    .await
 }
 
 /// The caches of the first released commit have none.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use orlop_plan::broker::{
-    BrokerReading, History,
+    BrokerReading,
     reading::{Argument, Permission, Policy, Queue, QueueStatistics, User},
 };
 use serde::Deserialize;
@@ -13,7 +13,7 @@ use serde::Deserialize;
 pub(super) struct Definitions {
     rabbitmq_version: String,
     #[serde(default)]
-    vhosts: Vec<Named>,
+    vhosts: Vec<DefinedVhost>,
     #[serde(default)]
     users: Vec<DefinedUser>,
     #[serde(default)]
@@ -25,8 +25,16 @@ pub(super) struct Definitions {
 }
 
 #[derive(Debug, Deserialize)]
-struct Named {
+struct DefinedVhost {
     name: String,
+    #[serde(default)]
+    metadata: VhostMetadata,
+}
+
+#[derive(Debug, Default, Deserialize)]
+struct VhostMetadata {
+    #[serde(default)]
+    default_queue_type: String,
 }
 
 #[derive(Debug, Deserialize)]
@@ -55,15 +63,15 @@ struct DefinedPermission {
 }
 
 #[derive(Debug, Deserialize)]
-struct DefinedPolicy {
+pub(super) struct DefinedPolicy {
     vhost: String,
-    name: String,
+    pub(super) name: String,
     #[serde(flatten)]
-    policy: Policy,
+    pub(super) policy: Policy,
 }
 
 #[derive(Debug, Deserialize)]
-struct DefinedQueue {
+pub(super) struct DefinedQueue {
     vhost: String,
     name: String,
     durable: bool,
@@ -89,13 +97,15 @@ impl Definitions {
         let queues = queues.into_iter().filter(|it| it.vhost == vhost);
         BrokerReading {
             version: rabbitmq_version,
-            alarms: BTreeSet::new(),
+            has_quorum_default: vhosts
+                .iter()
+                .any(|it| it.name == vhost && it.metadata.default_queue_type == "quorum"),
             vhosts: vhosts.into_iter().map(|it| it.name).collect(),
             users: users.into_iter().map(user).collect(),
             permissions: permissions.map(|it| (it.user, it.permission)).collect(),
             policies: policies.map(|it| (it.name, it.policy)).collect(),
             queues: queues.map(queue).collect(),
-            history: History::default(),
+            ..BrokerReading::default()
         }
     }
 }
@@ -116,7 +126,7 @@ fn user(defined: DefinedUser) -> (String, User) {
     (defined.name, user)
 }
 
-fn queue(defined: DefinedQueue) -> (String, Queue) {
+pub(super) fn queue(defined: DefinedQueue) -> (String, Queue) {
     let queue = Queue {
         kind: defined.kind,
         durable: defined.durable,

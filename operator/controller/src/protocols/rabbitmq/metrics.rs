@@ -29,6 +29,18 @@ pub(super) fn parse(text: &str) -> Counts {
     counts
 }
 
+/// The family with the state of Raft, for each quorum queue that has a member on the node.
+pub(super) const RAFT: &str = "ra_metrics";
+
+/// By queue, the index of the last entry of its log that the node has applied.
+pub(super) fn applied(text: &str) -> BTreeMap<String, u64> {
+    let samples = text.lines().filter_map(Sample::parse);
+    let applied = samples.filter(|sample| sample.name == "raft_last_applied");
+    applied
+        .map(|sample| (sample.queue.to_owned(), sample.value))
+        .collect()
+}
+
 fn field<'a>(statistics: &'a mut QueueStatistics, name: &str) -> Option<&'a mut Option<u64>> {
     Some(match name {
         "queue_messages_ready" => &mut statistics.ready,
@@ -53,7 +65,7 @@ impl<'a> Sample<'a> {
     fn parse(line: &'a str) -> Option<Self> {
         let (name, rest) = line.strip_prefix("rabbitmq_detailed_")?.split_once('{')?;
         let (labels, value) = rest.rsplit_once("} ")?;
-        // Queues of Orlop have no quotes in their names.
+        // A name with a quote or a backslash is not found. Neither a spec nor a pool can name it.
         let (_, rest) = labels.split_once("queue=\"")?;
         let (queue, _) = rest.split_once('"')?;
         Some(Self {

@@ -4,7 +4,9 @@
 //! The management interface collects statistics only every few seconds, and its feature
 //! `management_metrics_collection` is deprecated.
 
+mod cluster;
 mod definitions;
+mod external;
 mod metrics;
 
 use std::{collections::BTreeSet, time::Duration};
@@ -16,11 +18,11 @@ use orlop_contract::queue::PROMETHEUS_PORT;
 use orlop_plan::{
     RabbitMqSource, RabbitMqTask, ReadFailure,
     broker::{
-        Action, BrokerReading,
+        Action, BrokerReading, Member,
         reading::{Alarm, Permission, User},
     },
 };
-use serde::Deserialize;
+use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
 use self::definitions::Definitions;
@@ -40,14 +42,25 @@ const QUOTED_CHARS_MAX: usize = 300;
 impl Poll for RabbitMqSource {
     /// The scaler and the statistics of the broker have the same interval.
     const INTERVAL: Duration = Duration::from_secs(1);
-    const TIMEOUT: Duration = Duration::from_secs(3);
+    /// A cluster is read in two steps, and each may wait for a lost node.
+    const TIMEOUT: Duration = Duration::from_secs(6);
+
+    /// An external broker may serve others too, and refreshes its statistics only every five seconds.
+    fn interval(&self) -> Duration {
+        Self::INTERVAL * if self.external.is_some() { 2 } else { 1 }
+    }
 
     async fn read(&self, last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
-        let mut reading = read(self).await?;
-        if let Some(last) = last {
-            reading.history = last.history;
-        }
-        reading.history.push(Timestamp::now(), &reading.queues);
+        let last = last.unwrap_or_default();
+        let mut reading = if self.external.is_some() {
+            within(external::read(self)).await?
+        } else if self.nodes.is_empty() {
+            read(self).await?
+        } else {
+            cluster::read(self, &last).await?
+        };
+        reading.history = last.history;
+        reading.record(Timestamp::now());
         Ok(reading)
     }
 }
@@ -60,16 +73,18 @@ impl Perform for RabbitMqTask {
     }
 }
 
-/// Reads the state of the broker in three calls, regardless of the number of queues.
+/// Reads the state of a broker with one node in three calls, regardless of the number of queues.
 ///
 /// # Errors
 /// A failed call. The text does not change while the cause is the same.
 async fn read(source: &RabbitMqSource) -> Result<BrokerReading, ReadFailure> {
     within(async {
-        let (declared, counted) =
-            futures::join!(declared(source), counted(source, PROMETHEUS_PORT));
+        let (declared, counted) = futures::join!(
+            declared(source, &source.host),
+            counted(source, &source.host, &metrics::FAMILIES)
+        );
         let (mut reading, counted) = (declared?, counted?);
-        for (name, statistics) in counted {
+        for (name, statistics) in metrics::parse(&counted) {
             if let Some(queue) = reading.queues.get_mut(&name) {
                 queue.statistics = statistics;
             }
@@ -85,8 +100,12 @@ async fn read(source: &RabbitMqSource) -> Result<BrokerReading, ReadFailure> {
 /// A failed call, or the error of the broker.
 async fn perform(source: &RabbitMqSource, action: &Action) -> Result<(), ReadFailure> {
     within(async {
-        let mut connection = management(source).await?;
+        let mut connection = management(source, &source.host).await?;
         let (method, path, body) = request(&source.vhost, action);
+        let path = format!(
+            "{}{path}",
+            source.external.as_ref().map_or("", |it| &it.path)
+        );
         let answer = connection.ask(&method, &path, body.as_ref()).await?;
         let is_gone = method == Method::DELETE && answer.status == StatusCode::NOT_FOUND;
         if answer.status.is_success() || is_gone {
@@ -106,17 +125,27 @@ async fn within<T>(work: impl Future<Output = Result<T, ReadFailure>>) -> Result
         })
 }
 
-async fn management(source: &RabbitMqSource) -> Result<Connection, ReadFailure> {
+/// Opens the management interface of the source, or of one of its nodes.
+async fn management(source: &RabbitMqSource, host: &str) -> Result<Connection, ReadFailure> {
     let credentials = Some((source.user.as_str(), source.password.reveal()));
-    Connection::open(&source.host, source.port, credentials).await
+    match source.external.as_ref().filter(|external| external.has_tls) {
+        Some(it) => {
+            Connection::open_secure(host, source.port, credentials, it.authority.as_deref()).await
+        }
+        None => Connection::open(host, source.port, credentials).await,
+    }
 }
 
-async fn declared(source: &RabbitMqSource) -> Result<BrokerReading, ReadFailure> {
-    let mut connection = management(source).await?;
-    let answer = connection
-        .ask(&Method::GET, "/api/definitions", None)
-        .await?;
-    let definitions: Definitions = parse(&answer)?;
+async fn get<T: DeserializeOwned>(
+    connection: &mut Connection,
+    path: &str,
+) -> Result<T, ReadFailure> {
+    parse(&connection.ask(&Method::GET, path, None).await?)
+}
+
+async fn declared(source: &RabbitMqSource, host: &str) -> Result<BrokerReading, ReadFailure> {
+    let mut connection = management(source, host).await?;
+    let definitions: Definitions = get(&mut connection, "/api/definitions").await?;
     let mut reading = definitions.reading(&source.vhost);
     let answer = connection
         .ask(&Method::GET, "/api/health/checks/alarms", None)
@@ -125,9 +154,17 @@ async fn declared(source: &RabbitMqSource) -> Result<BrokerReading, ReadFailure>
     Ok(reading)
 }
 
-async fn counted(source: &RabbitMqSource, port: u16) -> Result<metrics::Counts, ReadFailure> {
-    let mut connection = Connection::open(&source.host, port, None).await?;
-    let families = metrics::FAMILIES.map(|family| format!("&family={family}"));
+/// The metrics of one node, as text.
+async fn counted(
+    source: &RabbitMqSource,
+    host: &str,
+    families: &[&str],
+) -> Result<String, ReadFailure> {
+    let mut connection = Connection::open(host, PROMETHEUS_PORT, None).await?;
+    let families: Vec<_> = families
+        .iter()
+        .map(|family| format!("&family={family}"))
+        .collect();
     let path = format!(
         "/metrics/detailed?vhost={}{}",
         encoded(&source.vhost),
@@ -137,7 +174,7 @@ async fn counted(source: &RabbitMqSource, port: u16) -> Result<metrics::Counts, 
     if !answer.status.is_success() {
         return Err(failure(&answer));
     }
-    Ok(metrics::parse(&String::from_utf8_lossy(&answer.body)))
+    Ok(String::from_utf8_lossy(&answer.body).into_owned())
 }
 
 /// The check answers 503 with a list while there are alarms.
@@ -173,7 +210,10 @@ fn request(vhost: &str, action: &Action) -> (Method, String, Option<Value>) {
     let vhost = encoded(vhost);
     let put = |path: String, body: Value| (Method::PUT, path, Some(body));
     match action {
-        Action::PutVhost => put(format!("/api/vhosts/{vhost}"), json!({})),
+        Action::PutVhost => put(
+            format!("/api/vhosts/{vhost}"),
+            json!({"default_queue_type": "quorum"}),
+        ),
         Action::PutUser { name, user } => {
             let User {
                 tags,
@@ -212,10 +252,22 @@ fn request(vhost: &str, action: &Action) -> (Method, String, Option<Value>) {
             format!("/api/queues/{vhost}/{}", encoded(name)),
             json!({"durable": true, "arguments": {"x-queue-type": "quorum"}}),
         ),
+        Action::AddMember(member) => of_member(Method::POST, "add", member),
+        Action::RemoveMember(member) => of_member(Method::DELETE, "delete", member),
     }
 }
 
-fn parse<T: for<'de> Deserialize<'de>>(answer: &Answer) -> Result<T, ReadFailure> {
+fn of_member(method: Method, verb: &str, member: &Member) -> (Method, String, Option<Value>) {
+    let (vhost, queue) = (encoded(&member.vhost), encoded(&member.queue));
+    let path = format!("/api/queues/quorum/{vhost}/{queue}/replicas/{verb}");
+    (
+        method,
+        path,
+        Some(json!({"node": format!("rabbit@{}", member.node)})),
+    )
+}
+
+fn parse<T: DeserializeOwned>(answer: &Answer) -> Result<T, ReadFailure> {
     if !answer.status.is_success() {
         return Err(failure(answer));
     }

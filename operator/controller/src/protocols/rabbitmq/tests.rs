@@ -105,6 +105,8 @@ fn real_broker() -> RabbitMqSource {
         vhost: "test".to_owned(),
         user: orlop_contract::queue::ADMIN_USER.to_owned(),
         password: Password::new(password.to_owned()),
+        nodes: Vec::new(),
+        external: None,
     }
 }
 
@@ -164,7 +166,7 @@ async fn commands_have_the_same_effect_once_and_twice() {
             }
             Action::PutPolicy { name, policy } => assert_eq!(reading.policies[&name], policy),
             Action::DeclareQueue { name } => assert_eq!(reading.queues[&name].kind, "quorum"),
-            Action::DeletePolicy { name } => panic!("{name} was put"),
+            other => panic!("no command would {other}"),
         }
     }
     assert_eq!(reading.alarms, BTreeSet::new());

@@ -9,7 +9,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use orlop_crds::{BrokerTierStatus, broker_tier::MessageCount};
 
-use super::{
+use super::rabbitmq::{
     reading::{BrokerReading, Queue},
     topology::{DeclaredQueue, policy_name},
 };
@@ -39,13 +39,9 @@ impl Counts {
     }
 
     /// The counts for the status, and the time at which newer numbers replace them.
-    pub(super) fn next(
-        self,
-        declared: &[DeclaredQueue],
-        reading: &BrokerReading,
-        now: Timestamp,
-    ) -> (Self, Option<Timestamp>) {
-        let Some(counted) = Self::of(declared, reading, now) else {
+    /// `counted` is `None` if the numbers are unknown.
+    pub(super) fn next(self, counted: Option<Self>, now: Timestamp) -> (Self, Option<Timestamp>) {
+        let Some(counted) = counted else {
             return (self, None);
         };
         let Some(counted_at) = &self.counted_at else {
@@ -66,7 +62,11 @@ impl Counts {
     }
 
     /// `None` if the broker does not report all numbers. An unknown number is not zero.
-    fn of(declared: &[DeclaredQueue], reading: &BrokerReading, now: Timestamp) -> Option<Self> {
+    pub(super) fn of_queues(
+        declared: &[DeclaredQueue],
+        reading: &BrokerReading,
+        now: Timestamp,
+    ) -> Option<Self> {
         let (mut dead_letters, mut undeclared) = (BTreeMap::new(), BTreeMap::new());
         for (name, queue) in &reading.queues {
             let (owner, part) = name.split_once('.').unwrap_or((name.as_str(), ""));
@@ -82,11 +82,20 @@ impl Counts {
                 *counts.entry(owner).or_default() += messages(queue)?;
             }
         }
-        Some(Self {
+        Some(Self::new(dead_letters, undeclared, now))
+    }
+
+    /// Both maps have the names of the queues from which the messages come.
+    pub(super) fn new(
+        dead_letters: BTreeMap<&str, u64>,
+        undeclared: BTreeMap<&str, u64>,
+        now: Timestamp,
+    ) -> Self {
+        Self {
             dead_letters: list(dead_letters),
             undeclared_queues: list(undeclared),
             counted_at: Some(Time(whole_second(now))),
-        })
+        }
     }
 
     fn queues(&self) -> impl Iterator<Item = (bool, &String)> {
@@ -196,7 +205,8 @@ mod tests {
     }
 
     fn after(counts: Counts, queues: &[(&str, Option<u64>)], now: Timestamp) -> Counts {
-        counts.next(&declared("letters"), &reading(queues), now).0
+        let counted = Counts::of_queues(&declared("letters"), &reading(queues), now);
+        counts.next(counted, now).0
     }
 
     fn text(counts: &Counts) -> Option<String> {
@@ -241,9 +251,10 @@ mod tests {
         let start = Timestamp::UNIX_EPOCH;
         let first = after(Counts::default(), &[("emails", Some(1))], start);
         let more = reading(&[("emails", Some(2))]);
-        let (kept, due) = first
-            .clone()
-            .next(&declared("letters"), &more, start + SECOND);
+        let (kept, due) = first.clone().next(
+            Counts::of_queues(&declared("letters"), &more, start + SECOND),
+            start + SECOND,
+        );
         assert_eq!((kept, due), (first.clone(), Some(start + INTERVAL)));
         let changed = after(first.clone(), &[("emails", Some(2))], start + INTERVAL);
         assert_eq!(changed.undeclared_queues[0].messages, 2);

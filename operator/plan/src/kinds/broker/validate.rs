@@ -2,14 +2,18 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use orlop_contract::queue::ATTEMPTS_MAX;
+use orlop_contract::{kafka, queue::ATTEMPTS_MAX};
 use orlop_crds::{
     BrokerTier, Quantity,
-    broker_tier::{Queue, RabbitMq},
+    broker_tier::{DeadLetter, Kafka, Queue, RabbitMq, Topic},
     pod::{Amounts, PodOptions, Resources},
 };
 
-use super::topology::DeclaredQueue;
+use super::{
+    kafka::{DeclaredKafka, SCHEME},
+    nodes::Nodes,
+    rabbitmq::topology::DeclaredQueue,
+};
 use crate::{
     Invalid, Settings,
     engine::validation::{bounded, image},
@@ -20,25 +24,47 @@ use crate::{
 #[derive(Clone, Debug)]
 pub struct ValidatedBroker {
     pub(super) tier: Tier,
-    pub(super) image: String,
-    /// Image of the existing pods, if it is an older default.
-    pub(super) existing_image: Option<String>,
-    pub(super) rendering: Rendering,
-    pub(super) nodes: i32,
-    pub(super) volumes: Volumes,
-    /// Size of a node's volume in bytes, from which its limits follow.
-    pub(super) disk: u64,
-    pub(super) resources: Resources,
-    /// Memory of a node in bytes.
-    pub(super) memory: u64,
+    pub(super) engine: Engine,
+    pub(super) hosting: Hosting,
     pub(super) pods: PodOptions,
-    pub(super) queues: Vec<DeclaredQueue>,
     pub(super) cluster_domain: String,
 }
 
-/// An idle node uses 150 MiB. The rest is for messages.
-const DEFAULT_MEMORY: &str = "512Mi";
+#[derive(Clone, Debug)]
+pub(super) enum Engine {
+    RabbitMq(Vec<DeclaredQueue>),
+    Kafka(DeclaredKafka),
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Hosting {
+    Own(Box<Nodes>),
+    External { secret: String },
+}
+
+impl ValidatedBroker {
+    /// `None` for an external broker.
+    pub(super) fn nodes(&self) -> Option<&Nodes> {
+        match &self.hosting {
+            Hosting::Own(nodes) => Some(nodes),
+            Hosting::External { .. } => None,
+        }
+    }
+}
+
 const DEFAULT_CPU: &str = "100m";
+
+/// The settings of an engine's nodes in the spec, and their defaults.
+struct NodeSettings<'a> {
+    /// Path of the engine in the spec.
+    field: &'static str,
+    image: (Option<&'a String>, &'a str),
+    count: (i32, &'static [u8]),
+    storage: (Option<&'a Quantity>, &'static str),
+    class: Option<&'a String>,
+    resources: Option<&'a Resources>,
+    default_memory: &'static str,
+}
 
 /// Repeats the checks of the schema whose violation would do harm. An object may have been stored
 /// under another version of the definition.
@@ -46,42 +72,179 @@ pub(super) fn validate(
     object: &BrokerTier,
     settings: &Settings,
 ) -> Result<ValidatedBroker, Invalid> {
-    let rabbitmq = &object.spec.rabbitmq;
-    let tier = Tier::new("BrokerTier", &object.metadata, object.spec.deletion())?;
-    if rabbitmq.nodes() != RabbitMq::DEFAULT_NODES {
-        return Err(Invalid::new("spec.rabbitmq.nodes", "must be 1"));
-    }
-    let image = image(
-        "spec.rabbitmq.image",
-        rabbitmq.image.as_ref(),
-        &settings.images.rabbitmq,
-    )?;
-    let recorded = object.status.as_ref();
-    let recorded = recorded.and_then(|status| status.effective.as_ref());
-    let volumes = Volumes::new(
-        rabbitmq.storage.as_ref(),
-        &Quantity::new(RabbitMq::DEFAULT_STORAGE),
-        rabbitmq.storage_class_name.as_ref(),
-        recorded.map(|it| Storage::new(&it.storage, it.storage_class_name.as_ref())),
-    );
-    let resources = rabbitmq.resources.clone();
-    let resources = resources.unwrap_or_else(default_resources);
+    let spec = &object.spec;
+    let tier = Tier::new("BrokerTier", &object.metadata, spec.deletion())?;
+    let without_queues = RabbitMq::default();
+    let (engine, node_settings) = match (&spec.rabbitmq, &spec.kafka, &spec.external) {
+        (Some(_), Some(_), _) | (None, None, None) => {
+            return Err(Invalid::new(
+                "spec",
+                "must have either `rabbitmq` or `kafka`",
+            ));
+        }
+        (None, Some(kafka), _) => of_kafka(kafka, settings)?,
+        (rabbitmq, None, _) => of_rabbitmq(rabbitmq.as_ref().unwrap_or(&without_queues), settings)?,
+    };
+    let hosting = match &spec.external {
+        Some(external) => Hosting::External {
+            secret: external.secret_name.clone(),
+        },
+        None => Hosting::Own(Box::new(nodes(object, &tier, &node_settings, settings)?)),
+    };
+    check_change(object)?;
     Ok(ValidatedBroker {
         tier,
-        existing_image: recorded
-            .filter(|_| rabbitmq.image.is_none())
-            .and_then(|recorded| older_default(&recorded.image, &image)),
-        image,
-        rendering: Rendering::NEWEST,
-        nodes: rabbitmq.nodes(),
-        disk: bytes(volumes.size(), "spec.rabbitmq.storage")?,
-        volumes,
-        memory: bytes(&memory(&resources), "spec.rabbitmq.resources")?,
-        resources,
-        pods: object.spec.pods.clone(),
-        queues: queues(&rabbitmq.queues)?,
+        engine,
+        hosting,
+        pods: spec.pods.clone(),
         cluster_domain: settings.cluster_domain.clone(),
     })
+}
+
+/// Refuses the changes that would leave messages behind.
+fn check_change(object: &BrokerTier) -> Result<(), Invalid> {
+    const INSTEAD: &str = "declare a second broker, and remove this one when it is empty";
+    let status = object.status.as_ref();
+    let Some((status, endpoint)) = status.and_then(|it| Some((it, it.endpoint.as_ref()?))) else {
+        return Ok(());
+    };
+    let (spec, effective) = (&object.spec, status.effective.as_ref());
+    let nodes = spec.kafka.as_ref().map(Kafka::nodes).zip(effective);
+    let field = if endpoint.starts_with(SCHEME) != spec.kafka.is_some() {
+        "spec.kafka"
+    } else if effective.is_some() == spec.external.is_some() {
+        "spec.external"
+    } else if let Some((_, effective)) = nodes.filter(|(nodes, it)| *nodes != it.nodes) {
+        let message = format!("must stay {}: {INSTEAD}", effective.nodes);
+        return Err(Invalid::new("spec.kafka.nodes", message));
+    } else {
+        return Ok(());
+    };
+    let message = format!("must not be added to or removed from a broker that exists: {INSTEAD}");
+    Err(Invalid::new(field, message))
+}
+
+fn of_rabbitmq<'a>(
+    rabbitmq: &'a RabbitMq,
+    settings: &'a Settings,
+) -> Result<(Engine, NodeSettings<'a>), Invalid> {
+    let nodes = NodeSettings {
+        field: "spec.rabbitmq",
+        image: (rabbitmq.image.as_ref(), &settings.images.rabbitmq),
+        count: (rabbitmq.nodes(), &[1, 3, 5]),
+        storage: (rabbitmq.storage.as_ref(), RabbitMq::DEFAULT_STORAGE),
+        class: rabbitmq.storage_class_name.as_ref(),
+        resources: rabbitmq.resources.as_ref(),
+        // An idle node uses 150 MiB. The rest is for messages.
+        default_memory: "512Mi",
+    };
+    Ok((Engine::RabbitMq(queues(&rabbitmq.queues)?), nodes))
+}
+
+fn of_kafka<'a>(
+    kafka: &'a Kafka,
+    settings: &'a Settings,
+) -> Result<(Engine, NodeSettings<'a>), Invalid> {
+    let nodes = NodeSettings {
+        field: "spec.kafka",
+        image: (kafka.image.as_ref(), &settings.images.kafka),
+        count: (kafka.nodes(), &[1, 3]),
+        storage: (kafka.storage.as_ref(), Kafka::DEFAULT_STORAGE),
+        class: kafka.storage_class_name.as_ref(),
+        resources: kafka.resources.as_ref(),
+        default_memory: "1Gi",
+    };
+    let agent_image = settings.images.kafka_runtime.clone();
+    if agent_image.is_empty() {
+        let message = "must not be set: the operator was installed without `images.kafkaRuntime`";
+        return Err(Invalid::new("spec.kafka", message));
+    }
+    let declared = DeclaredKafka {
+        topics: topics(&kafka.topics)?,
+        agent_image,
+    };
+    Ok((Engine::Kafka(declared), nodes))
+}
+
+fn nodes(
+    object: &BrokerTier,
+    tier: &Tier,
+    declared: &NodeSettings<'_>,
+    settings: &Settings,
+) -> Result<Nodes, Invalid> {
+    let field = |name: &str| format!("{}.{name}", declared.field);
+    let (count, allowed) = declared.count;
+    let Some(wanted) = u8::try_from(count).ok().filter(|it| allowed.contains(it)) else {
+        let message = format!("must be one of {allowed:?}");
+        return Err(Invalid::new(field("nodes"), message));
+    };
+    let image = image(&field("image"), declared.image.0, declared.image.1)?;
+    let status = object.status.as_ref();
+    let recorded = status.and_then(|status| status.effective.as_ref());
+    let volumes = Volumes::new(
+        declared.storage.0,
+        &Quantity::new(declared.storage.1),
+        declared.class,
+        recorded.map(|it| Storage::new(&it.storage, it.storage_class_name.as_ref())),
+    );
+    let default_memory = Quantity::new(declared.default_memory);
+    let resources = declared.resources.cloned();
+    let resources = resources.unwrap_or_else(|| default_resources(&default_memory));
+    let memory = memory(&resources).unwrap_or(default_memory);
+    Ok(Nodes {
+        tier: tier.clone(),
+        existing_image: recorded
+            .filter(|_| declared.image.0.is_none())
+            .and_then(|recorded| older_default(&recorded.image, &image)),
+        image,
+        default_image: declared.image.1.to_owned(),
+        rendering: Rendering::NEWEST,
+        wanted,
+        recorded_members: recorded.map(|_| members(object)),
+        disk: bytes(volumes.size(), &field("storage"))?,
+        volumes,
+        memory: bytes(&memory, &field("resources"))?,
+        resources,
+        pods: object.spec.pods.clone(),
+        cluster_domain: settings.cluster_domain.clone(),
+    })
+}
+
+/// Number of nodes that the status of a RabbitMQ records.
+pub(super) fn members(object: &BrokerTier) -> u8 {
+    let members = object.status.as_ref().and_then(|status| status.members);
+    let members = members.and_then(|members| u8::try_from(members).ok());
+    members.unwrap_or(1).clamp(1, RabbitMq::NODES_MAX)
+}
+
+/// Each topic with the topic for its dead letters.
+fn topics(topics: &[Topic]) -> Result<Vec<kafka::Declare>, Invalid> {
+    let mut declared: Vec<kafka::Declare> = Vec::new();
+    for topic in topics {
+        let field = format!("spec.kafka.topics[{}]", topic.name);
+        let dead = orlop_contract::queue::dead(&topic.name);
+        // Kafka treats dots and underscores alike in the names of its metrics, and refuses such twins.
+        let is_twin = |one: &str, other: &str| one.replace('_', ".") == other.replace('_', ".");
+        let mut names = declared.iter().map(|it| it.topic.as_str());
+        if let Some(twin) = names.find(|it| is_twin(it, &topic.name) || is_twin(it, &dead)) {
+            let message = format!("must have another name, because there is also '{twin}'");
+            return Err(Invalid::new(field, message));
+        }
+        let millis = |time: orlop_crds::Duration| time.as_millis().try_into().unwrap_or(i64::MAX);
+        declared.push(kafka::Declare {
+            topic: topic.name.clone(),
+            partitions: bounded(&format!("{field}.partitions"), topic.partitions(), 1..=1000)?,
+            retention_millis: millis(topic.retention()),
+            is_for_dead_letters: false,
+        });
+        declared.push(kafka::Declare {
+            topic: dead,
+            partitions: 1,
+            retention_millis: millis(DeadLetter::keep(topic.dead_letter.as_ref())),
+            is_for_dead_letters: true,
+        });
+    }
+    Ok(declared)
 }
 
 fn queues(queues: &[Queue]) -> Result<Vec<DeclaredQueue>, Invalid> {
@@ -113,12 +276,12 @@ fn declared(queue: &Queue, field: &str) -> Result<DeclaredQueue, Invalid> {
         attempts: bounded(&field, retry.attempts(), 1..=ATTEMPTS_MAX)?,
         backoff: duration(retry.backoff()),
         max_backoff: duration(retry.max_backoff()),
-        keep_dead_letters: duration(queue.keep_dead_letters()),
+        keep_dead_letters: duration(DeadLetter::keep(queue.dead_letter.as_ref())),
     })
 }
 
-fn default_resources() -> Resources {
-    let memory = Some(Quantity::new(DEFAULT_MEMORY));
+fn default_resources(memory: &Quantity) -> Resources {
+    let memory = Some(memory.clone());
     Resources {
         requests: Some(Amounts {
             cpu: Some(Quantity::new(DEFAULT_CPU)),
@@ -129,11 +292,9 @@ fn default_resources() -> Resources {
 }
 
 /// Memory limit of a node, or else its memory request.
-fn memory(resources: &Resources) -> Quantity {
+fn memory(resources: &Resources) -> Option<Quantity> {
     let memory = |amounts: &Option<Amounts>| amounts.as_ref()?.memory.clone();
-    memory(&resources.limits)
-        .or_else(|| memory(&resources.requests))
-        .unwrap_or_else(|| Quantity::new(DEFAULT_MEMORY))
+    memory(&resources.limits).or_else(|| memory(&resources.requests))
 }
 
 fn bytes(quantity: &Quantity, field: &str) -> Result<u64, Invalid> {

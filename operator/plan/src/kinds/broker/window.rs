@@ -10,7 +10,7 @@ use std::{
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::kinds::broker::{QueueStatistics, reading::Queue};
+use crate::kinds::broker::QueueStatistics;
 
 /// Age at which statistics are outdated. Several polls have failed then, which are one to two
 /// seconds apart.
@@ -256,16 +256,16 @@ impl Eq for History {}
 
 impl History {
     /// Adds the statistics of all queues. The window of a deleted queue is removed.
-    pub fn push(&mut self, at: Timestamp, queues: &BTreeMap<String, Queue>) {
+    pub fn push(&mut self, at: Timestamp, queues: &BTreeMap<&str, QueueStatistics>) {
         let by_queue = Arc::make_mut(&mut self.by_queue);
-        by_queue.retain(|name, _| queues.contains_key(name));
-        for (name, queue) in queues.iter().take(QUEUES_MAX) {
-            if let Some(window) = by_queue.get_mut(name) {
-                window.push(at, &queue.statistics);
+        by_queue.retain(|name, _| queues.contains_key(name.as_str()));
+        for (name, statistics) in queues.iter().take(QUEUES_MAX) {
+            if let Some(window) = by_queue.get_mut(*name) {
+                window.push(at, statistics);
             } else {
                 let mut window = Window::default();
-                window.push(at, &queue.statistics);
-                by_queue.insert(name.clone(), window);
+                window.push(at, statistics);
+                by_queue.insert((*name).to_owned(), window);
             }
         }
     }

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use k8s_openapi::{
     api::{
         apps::v1::StatefulSet,
-        core::v1::{ConfigMap, Service, ServicePort, ServiceSpec},
+        core::v1::{ConfigMap, Service},
     },
-    apimachinery::pkg::{api::resource::Quantity, util::intstr::IntOrString},
+    apimachinery::pkg::api::resource::Quantity,
 };
 use orlop_contract::postgres::{
     AUTH_DIR, CONFIG_DIR, NodeConfig, POOLER_PORT, PORT, PRIMARY, Patroni, SCOPE_LABEL, STANDBY,
@@ -27,7 +27,7 @@ use super::{
 use crate::{
     Object,
     engine::diff,
-    kinds::tier::{Credential, Credentials, DataNodes, Mounted, Rendering, Tier},
+    kinds::tier::{Credential, Credentials, DataNodes, Mounted, Rendering, headless, service},
     kube::{labels, pods},
 };
 
@@ -98,11 +98,6 @@ impl<'a> Builder<'a> {
     fn services(&self, start: Start) -> [Service; 3] {
         let (tier, postgres) = (self.pass.tier, self.pass.postgres);
         let role = |role| (start == Start::Agent).then_some(role);
-        // It gives each pod its DNS name, also while the pod is not ready.
-        let mut headless = service(tier, tier.object_name(NODES), None, &[POSTGRES]);
-        let spec = headless.spec.get_or_insert_default();
-        spec.cluster_ip = Some("None".to_owned());
-        spec.publish_not_ready_addresses = Some(true);
         let mut ports = vec![POSTGRES];
         ports.extend(postgres.pool_size.map(|_| POOLER));
         if postgres.backup.is_some() {
@@ -111,7 +106,7 @@ impl<'a> Builder<'a> {
         let has_standby = self.layout.ready_standbys(self.pass).next().is_some();
         let readers = if has_standby { STANDBY } else { PRIMARY };
         [
-            headless,
+            headless(tier, None, &[POSTGRES]),
             service(tier, tier.name.clone(), role(PRIMARY), &ports),
             service(tier, self.pass.names().read(), role(readers), &[POSTGRES]),
         ]
@@ -201,33 +196,5 @@ impl<'a> Builder<'a> {
             agent::add_label(template, labels::ROLE, PRIMARY);
         }
         set
-    }
-}
-
-/// A Service for the owner's pods, or for those with a role.
-pub(super) fn service(
-    owner: &Tier,
-    name: String,
-    role: Option<&str>,
-    ports: &[(&str, u16)],
-) -> Service {
-    let port = |(name, number): &(&str, u16)| ServicePort {
-        name: Some((*name).to_owned()),
-        port: i32::from(*number),
-        protocol: Some("TCP".to_owned()),
-        target_port: Some(IntOrString::String((*name).to_owned())),
-        ..ServicePort::default()
-    };
-    let mut selector = owner.selector();
-    selector.extend(role.map(|role| (labels::ROLE.to_owned(), role.to_owned())));
-    Service {
-        metadata: owner.metadata(name),
-        spec: Some(ServiceSpec {
-            type_: Some("ClusterIP".to_owned()),
-            selector: Some(selector),
-            ports: Some(ports.iter().map(port).collect()),
-            ..ServiceSpec::default()
-        }),
-        ..Service::default()
     }
 }

@@ -1,13 +1,14 @@
 //! Names of the objects of a database. Other kinds compute them from the name of the DatabaseTier.
 
 use orlop_crds::database_tier::Postgres;
-use serde_json::json;
 
-use crate::engine::{diff::fingerprint, validation::NAME_CHARS_MAX};
+use crate::{
+    engine::validation::NAME_CHARS_MAX,
+    kinds::tier::names::{at_most, hash},
+};
 
 /// Longest name of a Job, which is also the value of a label.
 const JOB_CHARS_MAX: usize = 63;
-const HASH_CHARS: usize = 8;
 
 /// The names that follow from that of a DatabaseTier.
 #[derive(Clone, Copy, Debug)]
@@ -19,7 +20,7 @@ impl Names<'_> {
     pub fn node(self, index: u8) -> String {
         match index {
             0 => self.0.to_owned(),
-            _ => self.at_most(NAME_CHARS_MAX, &format!("pg{index}")),
+            _ => at_most(self.0, NAME_CHARS_MAX, &format!("pg{index}")),
         }
     }
 
@@ -70,28 +71,13 @@ impl Names<'_> {
 
     /// CronJob of the restore drill.
     pub(crate) fn drill(self) -> String {
-        self.at_most(NAME_CHARS_MAX, "pg-drill")
+        at_most(self.0, NAME_CHARS_MAX, "pg-drill")
     }
 
     /// Job of the Restore with this UID.
     pub(crate) fn restore(self, uid: &str) -> String {
-        self.at_most(JOB_CHARS_MAX, &format!("pg-restore-{}", hash(uid)))
+        at_most(self.0, JOB_CHARS_MAX, &format!("pg-restore-{}", hash(uid)))
     }
-
-    /// `<name>-<suffix>`. If that is too long, a hash replaces the end of the name.
-    fn at_most(self, chars: usize, suffix: &str) -> String {
-        let whole = format!("{}-{suffix}", self.0);
-        if whole.len() <= chars {
-            return whole;
-        }
-        let room = chars.saturating_sub(HASH_CHARS + 1 + suffix.len());
-        let start: String = self.0.chars().take(room).collect();
-        format!("{start}{}-{suffix}", hash(self.0))
-    }
-}
-
-fn hash(text: &str) -> String {
-    fingerprint(&json!(text)).chars().take(HASH_CHARS).collect()
 }
 
 #[cfg(test)]

@@ -20,10 +20,10 @@ use orlop_crds::{
 };
 use serde_json::json;
 
-use super::{Names, agent, build, keys::Keys};
+use super::{Names, agent, keys::Keys};
 use crate::{
     Kind, Object, ObjectName, Observed,
-    kinds::tier::{DataNodes, Mounted, Tier, credentials},
+    kinds::tier::{DataNodes, Mounted, Tier, credentials, service},
     kube::{
         diagnosis::{self, Cause},
         labels, metadata,
@@ -112,7 +112,7 @@ impl Server<'_> {
         let pod = agent::run(pod, "store", &json!(config), &means.keys.name);
         let mut template = pod.pod(owner, agent::volume(claim));
         agent::add_label(&mut template, labels::ROLE, ROLE);
-        let service = build::service(owner, self.name.clone(), Some(ROLE), &ports);
+        let service = service(owner, self.name.clone(), Some(ROLE), &ports);
         let deployment = Deployment {
             metadata: owner.metadata(self.name.clone()),
             spec: Some(DeploymentSpec {

@@ -168,22 +168,29 @@ pub(super) fn used_object(platform: &ValidatedPlatform, component: &str) -> Use 
             name: platform.object_name(component),
         })
     };
+    let mut brokers = platform.spec.brokers.iter();
+    let is_kafka = brokers.any(|it| it.name == component && it.spec.kafka.is_some());
     Use {
         name: component.to_owned(),
         service: reference(Kind::AppService),
         database: reference(Kind::DatabaseTier),
         cache: reference(Kind::CacheTier),
-        broker: reference(Kind::BrokerTier),
+        broker: reference(Kind::BrokerTier).filter(|_| !is_kafka),
+        kafka: reference(Kind::BrokerTier).filter(|_| is_kafka),
         port: platform.tcp_port_of(component),
     }
 }
 
 fn worker(platform: &ValidatedPlatform, component: &WorkerComponent) -> WorkerPool {
     let mut spec = component.spec.clone();
-    let broker = &mut spec.source.rabbitmq.broker;
-    *broker = platform.object_name(broker);
-    let service = &mut spec.handler.http.service;
-    *service = platform.object_name(service);
+    let queue = spec.source.rabbitmq.iter_mut().map(|it| &mut it.broker);
+    let topic = spec.source.kafka.iter_mut().map(|it| &mut it.broker);
+    let handler = spec.handler.iter_mut().map(|it| &mut it.http.service);
+    for name in queue.chain(topic).chain(handler) {
+        *name = platform.object_name(name);
+    }
+    let uses = component.uses.iter();
+    spec.uses = uses.map(|used| used_object(platform, &used.name)).collect();
     if let Some(application) = &platform.spec.release {
         let release = spec.release.get_or_insert_default();
         let WorkerRelease {

@@ -15,13 +15,14 @@ pub(super) mod routes;
 use std::collections::{BTreeMap, BTreeSet};
 
 use orlop_crds::{
-    AppPlatformStatus, CommonStatus as _, Reason,
+    Api, AppPlatformStatus, CommonStatus as _, Reason,
     app_platform::RetiringComponent,
-    app_service::{Use, UseTarget},
+    app_service::UseTarget,
     pod::{Claim, Volume},
 };
 
 use super::{EDGE, component, validate::ValidatedPlatform};
+use crate::kinds::service::bindings;
 use crate::{Kind, Object, ObjectName, Observed, Writes, program::volumes};
 
 /// The components of one pass.
@@ -226,34 +227,21 @@ fn is_successor(new: &Object, old: &Object) -> bool {
     let (Object::WorkerPool(new), Object::WorkerPool(old)) = (new, old) else {
         return false;
     };
-    let (new, old) = (&new.spec.source.rabbitmq, &old.spec.source.rabbitmq);
-    new.broker == old.broker && new.queue == old.queue
+    let (new, old) = (&new.spec.source, &old.spec.source);
+    new.broker() == old.broker() && new.queue() == old.queue()
 }
 
 /// Components that the spec of a component refers to.
 fn uses(component: &Object) -> BTreeSet<ObjectName> {
-    let targets = match component {
+    let targets: Vec<_> = match component {
         Object::AppService(it) => {
-            let mut targets: Vec<_> = it.spec.uses.iter().filter_map(Use::target).collect();
-            if let Some(api) = &it.spec.api {
-                targets.push(UseTarget::Database(&api.database));
-                targets.extend(api.cache.as_deref().map(UseTarget::Cache));
-                targets.extend(api.brokers().into_iter().map(UseTarget::Broker));
-                targets.extend(api.services().map(UseTarget::Service));
-            }
-            targets
+            let remote = it.spec.api.iter().flat_map(Api::services);
+            bindings::targets(&it.spec)
+                .chain(remote.map(UseTarget::Service))
+                .collect()
         }
-        Object::WorkerPool(it) => vec![
-            UseTarget::Broker(&it.spec.source.rabbitmq.broker),
-            UseTarget::Service(&it.spec.handler.http.service),
-        ],
+        Object::WorkerPool(it) => it.spec.targets().collect(),
         _ => Vec::new(),
     };
-    let names = targets.into_iter().map(|target| match target {
-        UseTarget::Service(name) => ObjectName::new(Kind::AppService, name),
-        UseTarget::Database(name) => ObjectName::new(Kind::DatabaseTier, name),
-        UseTarget::Cache(name) => ObjectName::new(Kind::CacheTier, name),
-        UseTarget::Broker(name) => ObjectName::new(Kind::BrokerTier, name),
-    });
-    names.collect()
+    targets.into_iter().map(bindings::object_name).collect()
 }

@@ -243,7 +243,11 @@ fn references(spec: &AppPlatformSpec, components: &[(&str, Kind)]) -> Result<(),
     let services = spec.services.iter();
     let services = services.map(|it| ("services", &it.name, &it.uses));
     let jobs = spec.jobs.iter().map(|it| ("jobs", &it.name, &it.uses));
-    for (list, name, uses) in services.chain(jobs) {
+    let workers = spec
+        .workers
+        .iter()
+        .map(|it| ("workers", &it.name, &it.uses));
+    for (list, name, uses) in services.chain(jobs).chain(workers) {
         for used in uses {
             let field = format!("{list}[{name}].uses[].name");
             exists(field, &used.name, &USABLE)?;
@@ -262,17 +266,19 @@ fn references(spec: &AppPlatformSpec, components: &[(&str, Kind)]) -> Result<(),
     }
     for worker in &spec.workers {
         let field = |name: &str| format!("workers[{}].{name}", worker.name);
-        let source = &worker.spec.source.rabbitmq;
-        let broker = field("source.rabbitmq.broker");
-        exists(broker, &source.broker, &[Kind::BrokerTier])?;
-        let handler = field("handler.http.service");
-        let service = &worker.spec.handler.http.service;
-        exists(handler, service, &[Kind::AppService])?;
+        let source = &worker.spec.source;
+        let engine = source.kafka.as_ref().map_or("rabbitmq", |_| "kafka");
+        let broker = field(&format!("source.{engine}.broker"));
+        exists(broker, source.broker(), &[Kind::BrokerTier])?;
+        if let Some(handler) = &worker.spec.handler {
+            let field = field("handler.http.service");
+            exists(field, &handler.http.service, &[Kind::AppService])?;
+        }
     }
     Ok(())
 }
 
-/// Checks that each event is published to a declared queue.
+/// Checks that each event is published to a declared queue or topic.
 fn events(spec: &AppPlatformSpec) -> Result<(), Invalid> {
     for api in &spec.apis {
         for declared in &api.api.types {
@@ -287,13 +293,15 @@ fn events(spec: &AppPlatformSpec) -> Result<(), Invalid> {
                         "must be the name of a broker of this application",
                     ));
                 };
-                let queue = &event.publish.queue;
-                let mut queues = broker.spec.rabbitmq.queues.iter();
-                if queues.all(|declared| declared.name != *queue) {
+                let (name, has_topic) =
+                    (event.publish.destination(), event.publish.topic.is_some());
+                if broker.spec.retry_of(name).is_none() || has_topic != broker.spec.kafka.is_some()
+                {
+                    let what = if has_topic { "topic" } else { "queue" };
                     return Err(invalid(
-                        &format!("{field}.queue"),
+                        &format!("{field}.{what}"),
                         &format!(
-                            "must be a queue that is declared on '{}', but is '{queue}'",
+                            "must be a {what} that is declared on '{}', but is '{name}'",
                             broker.name
                         ),
                     ));

@@ -47,7 +47,13 @@ impl ShippedApi {
         component: &str,
         settings: &Settings,
     ) -> Result<Self, Invalid> {
-        if settings.images.api.is_empty() {
+        let images = &settings.images;
+        let image = if api.has_topics() {
+            &images.kafka_runtime
+        } else {
+            &images.api
+        };
+        if image.is_empty() {
             let message = "must not be set: the operator was installed without an API image";
             return Err(Invalid::new("spec.api", message));
         }
@@ -93,7 +99,7 @@ impl ShippedApi {
         }
         Ok(Self {
             declared: api.clone(),
-            image: settings.images.api.clone(),
+            image: image.clone(),
             config,
         })
     }
@@ -120,6 +126,8 @@ impl ShippedApi {
         security.read_only_root_filesystem = Some(true);
         Container {
             image: Some(self.image.clone()),
+            // The Kafka runtime has several roles.
+            args: self.declared.has_topics().then(|| vec!["api".to_owned()]),
             ports: Some(vec![
                 port(build::port_name(), contract::PORT),
                 port(HEALTH_PORT_NAME.to_owned(), HEALTH_PORT),

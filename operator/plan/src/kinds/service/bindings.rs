@@ -4,12 +4,11 @@
 //! a pod reads nothing. The kubelet waits for a binding that does not exist yet.
 
 use k8s_openapi::api::core::v1::{
-    EnvFromSource, EnvVar, EnvVarSource, SecretEnvSource, SecretKeySelector, SecretVolumeSource,
-    Volume, VolumeMount,
+    EnvFromSource, EnvVar, SecretEnvSource, SecretVolumeSource, Volume, VolumeMount,
 };
-use orlop_contract::api as contract;
+use orlop_contract::{api as contract, queue::AUTHORITY_VARIABLE};
 use orlop_crds::{
-    Api, BindingReference,
+    Api, AppServiceSpec, BindingReference,
     app_service::{Use, UseTarget},
 };
 
@@ -18,8 +17,12 @@ use super::{
     validate::{ValidatedService, Workload},
 };
 use crate::{
-    Kind, ObjectName,
-    kinds::database::{Names, READ_URL},
+    Invalid, Kind, ObjectName, Observed,
+    kinds::{
+        broker::kafka,
+        database::{Names, READ_URL},
+    },
+    kube::pods::{self, variable as value},
     program::Bindings,
 };
 
@@ -101,18 +104,29 @@ fn prefix(name: &str) -> String {
 }
 
 /// Kind and name of a used object.
-pub(super) fn object_name(target: UseTarget<'_>) -> ObjectName {
+pub(crate) fn object_name(target: UseTarget<'_>) -> ObjectName {
     match target {
         UseTarget::Service(name) => ObjectName::new(Kind::AppService, name),
         UseTarget::Database(name) => ObjectName::new(Kind::DatabaseTier, name),
         UseTarget::Cache(name) => ObjectName::new(Kind::CacheTier, name),
-        UseTarget::Broker(name) => ObjectName::new(Kind::BrokerTier, name),
+        UseTarget::Broker(name) | UseTarget::Kafka(name) => ObjectName::new(Kind::BrokerTier, name),
     }
+}
+
+/// The objects to which a service connects.
+pub(crate) fn targets(spec: &AppServiceSpec) -> impl Iterator<Item = UseTarget<'_>> {
+    let used = spec.uses.iter().filter_map(Use::target);
+    used.chain(spec.api.iter().flat_map(targets_of_api))
 }
 
 /// Components that the API runtime uses.
 pub(super) fn targets_of_api(api: &Api) -> impl Iterator<Item = UseTarget<'_>> {
-    let brokers = api.brokers().into_iter().map(UseTarget::Broker);
+    let broker = if api.has_topics() {
+        UseTarget::Kafka
+    } else {
+        UseTarget::Broker
+    };
+    let brokers = api.brokers().into_iter().map(broker);
     [UseTarget::Database(&api.database)]
         .into_iter()
         .chain(api.cache.as_deref().map(UseTarget::Cache))
@@ -126,21 +140,47 @@ fn of_api(api: &Api) -> Vec<EnvVar> {
             UseTarget::Service(_) => {}
             UseTarget::Database(name) => {
                 env.push(secret(contract::DATABASE_URL, name, URI));
-                let key = SecretKeySelector {
-                    name: Names(name).variables(),
-                    key: READ_URL.to_owned(),
-                    optional: Some(true),
-                };
-                env.push(variable(contract::DATABASE_READ_URL, key));
+                let variables = Names(name).variables();
+                env.push(pods::from_secret(
+                    contract::DATABASE_READ_URL,
+                    &variables,
+                    READ_URL,
+                    false,
+                ));
             }
             UseTarget::Cache(name) => {
                 env.push(secret(contract::REDIS_URL, name, URI));
                 env.push(secret(contract::REDIS_NODES, name, NODES));
             }
-            UseTarget::Broker(name) => env.push(secret(contract::AMQP_URL, name, URI)),
+            UseTarget::Broker(name) => env.extend(of_rabbitmq(name)),
+            UseTarget::Kafka(name) => env.extend(DataService::Kafka.variables(name)),
         }
     }
     env
+}
+
+/// Variables with which Orlop's own runtimes connect to a RabbitMQ.
+pub(crate) fn of_rabbitmq(tier: &str) -> Vec<EnvVar> {
+    let binding = BindingReference::of(tier).name;
+    let authority = pods::from_secret(AUTHORITY_VARIABLE, &binding, "ca.crt", false);
+    vec![secret(contract::AMQP_URL, tier, URI), authority]
+}
+
+/// A used broker whose engine is not the one that the spec expects. Its binding has other keys.
+pub(crate) fn wrong_engine<'a>(
+    targets: impl IntoIterator<Item = UseTarget<'a>>,
+    observed: &Observed,
+) -> Option<Invalid> {
+    targets.into_iter().find_map(|target| {
+        let (name, expects_kafka, instead) = match target {
+            UseTarget::Broker(name) => (name, false, "Kafka: use `kafka` or `topic`"),
+            UseTarget::Kafka(name) => (name, true, "RabbitMQ: use `broker`, `rabbitmq` or `queue`"),
+            _ => return None,
+        };
+        let message = format!("must refer to BrokerTier '{name}' as what it is, a {instead}");
+        let is_wrong = observed.broker(name)?.spec.kafka.is_some() != expects_kafka;
+        is_wrong.then(|| Invalid::new("spec", message))
+    })
 }
 
 fn env(uses: &[Use], namespace: &str, cluster_domain: &str) -> Vec<EnvVar> {
@@ -155,19 +195,24 @@ fn env(uses: &[Use], namespace: &str, cluster_domain: &str) -> Vec<EnvVar> {
         DataService::Database,
         DataService::Cache,
         DataService::Broker,
+        DataService::Kafka,
     ] {
         let mut of_kind = bound.iter().filter(|bound| bound.kind == kind);
         // With several databases, `DATABASE_URL` would be ambiguous.
-        if let (Some(only), None) = (of_kind.next(), of_kind.next())
-            && env.iter().all(|variable| variable.name != kind.variable())
-        {
-            env.push(secret(kind.variable(), only.tier, URI));
+        if let (Some(only), None) = (of_kind.next(), of_kind.next()) {
+            add_missing(&mut env, kind.variables(only.tier));
         }
     }
     if !bound.is_empty() {
         env.push(value("SERVICE_BINDING_ROOT", ROOT.to_owned()));
     }
     env
+}
+
+/// Adds the variables whose names are still free.
+pub(crate) fn add_missing(env: &mut Vec<EnvVar>, mut further: Vec<EnvVar>) {
+    further.retain(|new| env.iter().all(|known| known.name != new.name));
+    env.extend(further);
 }
 
 /// `host`: DNS name of a service.
@@ -191,6 +236,7 @@ fn named(used: &Use, target: UseTarget<'_>, host: impl Fn(&str) -> String) -> Ve
         UseTarget::Database(tier) | UseTarget::Cache(tier) | UseTarget::Broker(tier) => {
             vec![secret(&name("URL"), tier, URI)]
         }
+        UseTarget::Kafka(tier) => kafka::variables(&prefix, tier),
     }
 }
 
@@ -216,16 +262,19 @@ enum DataService {
     Database,
     Cache,
     Broker,
+    Kafka,
 }
 
 impl DataService {
-    /// Variable that clients of such a data service read.
-    const fn variable(self) -> &'static str {
-        match self {
+    /// Variables that clients of such a data service read.
+    fn variables(self, tier: &str) -> Vec<EnvVar> {
+        let url = match self {
             Self::Database => "DATABASE_URL",
             Self::Cache => "REDIS_URL",
             Self::Broker => "AMQP_URL",
-        }
+            Self::Kafka => return kafka::variables("KAFKA", tier),
+        };
+        vec![secret(url, tier, URI)]
     }
 }
 
@@ -236,6 +285,7 @@ fn bound(uses: &[Use]) -> impl Iterator<Item = Bound<'_>> {
             UseTarget::Database(tier) => (DataService::Database, tier),
             UseTarget::Cache(tier) => (DataService::Cache, tier),
             UseTarget::Broker(tier) => (DataService::Broker, tier),
+            UseTarget::Kafka(tier) => (DataService::Kafka, tier),
         };
         Some(Bound {
             name: &used.name,
@@ -245,31 +295,7 @@ fn bound(uses: &[Use]) -> impl Iterator<Item = Bound<'_>> {
     })
 }
 
-fn value(name: &str, value: String) -> EnvVar {
-    EnvVar {
-        name: name.to_owned(),
-        value: Some(value),
-        ..EnvVar::default()
-    }
-}
-
 /// A key of a tier's binding.
 fn secret(name: &str, tier: &str, key: &str) -> EnvVar {
-    let key = SecretKeySelector {
-        name: BindingReference::of(tier).name,
-        key: key.to_owned(),
-        optional: None,
-    };
-    variable(name, key)
-}
-
-fn variable(name: &str, key: SecretKeySelector) -> EnvVar {
-    EnvVar {
-        name: name.to_owned(),
-        value_from: Some(EnvVarSource {
-            secret_key_ref: Some(key),
-            ..EnvVarSource::default()
-        }),
-        ..EnvVar::default()
-    }
+    pods::from_secret(name, &BindingReference::of(tier).name, key, true)
 }

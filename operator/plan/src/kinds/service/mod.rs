@@ -1,7 +1,7 @@
 //! AppService: one Deployment for each revision, and a Service that selects exactly one of them.
 
 mod api;
-mod bindings;
+pub(crate) mod bindings;
 mod build;
 mod checks;
 mod first_start;
@@ -17,10 +17,7 @@ mod verification;
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use orlop_crds::{
-    AppService, AppServiceStatus, CommonStatus as _, Reason, app_service::Use,
-    release::ReleaseRecord,
-};
+use orlop_crds::{AppService, AppServiceStatus, CommonStatus as _, Reason, release::ReleaseRecord};
 
 pub(crate) use bindings::of_uses as bindings_of;
 pub(crate) use build::{SERVICE_PORT, host, preview_name};
@@ -63,9 +60,9 @@ impl Reconcile for AppService {
     }
 
     fn references(service: &ValidatedService) -> Vec<ObjectName> {
-        let used = service.spec.uses.iter().filter_map(Use::target);
-        let of_api = service.spec.api.iter().flat_map(bindings::targets_of_api);
-        used.chain(of_api).map(bindings::object_name).collect()
+        bindings::targets(&service.spec)
+            .map(bindings::object_name)
+            .collect()
     }
 
     fn configuration(service: &ValidatedService, observed: &Observed) -> Vec<ObjectName> {
@@ -80,7 +77,8 @@ impl Reconcile for AppService {
 
     fn refusal(service: &ValidatedService, observed: &Observed) -> Option<Invalid> {
         let mounter = service.mounter();
-        mounter.refusal(Some(&service.revision), service.conflict(), observed)
+        bindings::wrong_engine(bindings::targets(&service.spec), observed)
+            .or_else(|| mounter.refusal(Some(&service.revision), service.conflict(), observed))
     }
 
     /// Checks of the release, while one is in progress.

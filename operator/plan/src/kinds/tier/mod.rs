@@ -1,9 +1,11 @@
 //! What databases, caches and brokers share: identity, credentials, and pods with volumes.
 
 pub(crate) mod credentials;
+pub(crate) mod names;
 mod node;
 mod rendering;
 pub(crate) mod restarts;
+mod services;
 mod volumes;
 
 use std::collections::BTreeMap;
@@ -14,6 +16,7 @@ use orlop_crds::{Reason, RootCause, tier::DeletionPolicy};
 pub(crate) use credentials::{Credential, Credentials, binding};
 pub(crate) use node::{DataNodes, Mounted};
 pub(crate) use rendering::{Rendering, choose, older_default};
+pub(crate) use services::{headless, service};
 pub(crate) use volumes::{Storage, Volumes};
 
 use crate::{
@@ -21,7 +24,6 @@ use crate::{
         Invalid,
         validation::{NAME_CHARS_MAX, object_name},
     },
-    kinds::service,
     kube::{Owner, diagnosis::Cause, labels, metadata},
 };
 
@@ -66,7 +68,7 @@ impl Tier {
 
     /// DNS name of one of its Services, valid in all namespaces.
     pub(crate) fn host(&self, service: &str, cluster_domain: &str) -> String {
-        service::host(service, &self.namespace, cluster_domain)
+        super::service::host(service, &self.namespace, cluster_domain)
     }
 
     pub(crate) fn labels(&self) -> BTreeMap<String, String> {

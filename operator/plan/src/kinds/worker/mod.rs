@@ -1,10 +1,12 @@
-//! WorkerPool: workers on one queue. Their number follows the queue.
+//! WorkerPool: workers on one queue or topic. Their number follows the queue.
 
 mod build;
 mod observation;
+mod pod;
 pub(crate) mod protocol;
 mod reading;
 pub mod scaler;
+mod source;
 mod status;
 mod validate;
 
@@ -20,8 +22,7 @@ use k8s_openapi::{
 };
 use orlop_contract::HEALTH_PORT;
 use orlop_crds::{
-    BindingReference, CommonStatus as _, WorkerPool, WorkerPoolStatus,
-    broker_tier::Queue,
+    CommonStatus as _, WorkerPool, WorkerPoolStatus,
     release::{ReleaseRecord, ReleaseStrategy},
     worker_pool::{ScalingDecision, ScalingReason},
 };
@@ -31,6 +32,7 @@ pub use reading::{Worker, WorkerReading};
 
 use self::{
     scaler::{ScalerInput, ScalerOutput, StatisticsState},
+    source::{Declaration, Polled},
     status::View,
     validate::{Size, ValidatedPool},
 };
@@ -40,7 +42,7 @@ use crate::{
     engine::{condition::whole_second, next_while_starting, present_reason, soon},
     kinds::{
         broker::{self, window},
-        service,
+        service::{self, bindings},
     },
     kube::quota::{self, QuotaHeadroom},
     program::{
@@ -74,15 +76,14 @@ impl Reconcile for WorkerPool {
     }
 
     fn references(pool: &ValidatedPool) -> Vec<ObjectName> {
-        vec![
-            ObjectName::new(Kind::BrokerTier, &pool.broker),
-            ObjectName::new(Kind::AppService, &pool.handler.service),
-        ]
+        pool.targets()
+            .into_iter()
+            .map(bindings::object_name)
+            .collect()
     }
 
     fn secrets(pool: &ValidatedPool) -> Vec<String> {
-        let binding = BindingReference::of(&pool.broker).name;
-        vec![broker::auth_name(&pool.broker), binding]
+        broker::secrets_of_clients(&pool.broker)
     }
 
     fn configuration(pool: &ValidatedPool, observed: &Observed) -> Vec<ObjectName> {
@@ -96,20 +97,22 @@ impl Reconcile for WorkerPool {
     }
 
     fn refusal(pool: &ValidatedPool, observed: &Observed) -> Option<Invalid> {
+        if let Some(invalid) = bindings::wrong_engine(pool.targets(), observed) {
+            return Some(invalid);
+        }
         let conflict = pool
             .conflict()
             .filter(|_| !pool.extensions.volumes.is_empty())?;
-        let spec = declared_queue(pool, observed).map(|queue| build::revision(pool, queue));
+        let spec = source::declaration(pool, observed).map(|queue| build::revision(pool, &queue));
         pool.mounter()
             .refusal(spec.as_ref(), Some(conflict), observed)
     }
 
     fn sources(pool: &ValidatedPool, observed: &Observed) -> Sources {
-        let (namespace, domain) = (&pool.identity.namespace, &pool.cluster_domain);
         Sources {
-            rabbitmq: broker::source_of(&pool.broker, namespace, domain, &observed.secrets),
-            workers: workers(observed),
-            ..Sources::default()
+            // Only Orlop's own runtime has statistics.
+            workers: pool.handler().and_then(|_| workers(observed)),
+            ..source::sources(pool, observed)
         }
     }
 
@@ -126,7 +129,9 @@ impl Reconcile for WorkerPool {
         let known = release::without_messages(&pool.record);
         let declared = Declared::new(pool, observed);
         let scaling = recorded.and_then(|status| status.scaling.as_ref());
-        let decision = decide(pool, scaling, observed, now);
+        let polled = Polled::of(pool, observed, now);
+        let size = source::size(pool, observed, polled);
+        let decision = decide(pool, (&size, polled), scaling, observed, now);
         let pruning = recorded.map(WorkerPoolStatus::pruning).unwrap_or_default();
         let policy = declared.policy(pool, observed);
         let release = declared.revision.as_ref().map(|revision| {
@@ -154,6 +159,8 @@ impl Reconcile for WorkerPool {
             record,
             policy: &policy,
             decision: &decision,
+            size: &size,
+            polled,
             observed,
             now,
         };
@@ -190,20 +197,20 @@ impl Reconcile for WorkerPool {
 }
 
 /// What the pool's spec, its queue and the values that it refers to declare.
-struct Declared<'a> {
+struct Declared {
     /// Declaration of the queue in the spec of its broker.
-    queue: Option<&'a Queue>,
+    queue: Option<Declaration>,
     revision: Option<Revision>,
     configuration: Configuration,
     /// Claims that keep two revisions from running together.
     exclusive: ExclusiveClaims,
 }
 
-impl<'a> Declared<'a> {
-    fn new(pool: &ValidatedPool, observed: &'a Observed) -> Self {
+impl Declared {
+    fn new(pool: &ValidatedPool, observed: &Observed) -> Self {
         let name = &pool.identity.name;
-        let queue = declared_queue(pool, observed);
-        let declared = queue.map(|queue| {
+        let queue = source::declaration(pool, observed);
+        let declared = queue.as_ref().map(|queue| {
             let spec = build::revision(pool, queue);
             configuration::declare(&spec, &pool.sources, name, &pool.record, observed)
         });
@@ -252,7 +259,7 @@ fn workers(observed: &Observed) -> Option<WorkersSource> {
 fn quota_headroom(
     pool: &ValidatedPool,
     revision: &Revision,
-    declared: &Declared<'_>,
+    declared: &Declared,
     observed: &Observed,
 ) -> QuotaHeadroom {
     if observed.quotas.is_empty() {
@@ -271,34 +278,21 @@ fn stop(pool: &ValidatedPool) -> SignedDuration {
     SignedDuration::from_secs(i64::try_from(secs).unwrap_or(i64::MAX))
 }
 
-/// Declaration of the queue in the spec of its broker.
-fn declared_queue<'a>(pool: &ValidatedPool, observed: &'a Observed) -> Option<&'a Queue> {
-    let name = Some(pool.broker.as_str());
-    let mut brokers = observed.brokers.iter();
-    let broker = brokers.find(|broker| broker.metadata.name.as_deref() == name)?;
-    let mut queues = broker.spec.rabbitmq.queues.iter();
-    queues.find(|queue| queue.name == pool.queue)
-}
-
 fn decide(
     pool: &ValidatedPool,
+    (size, polled): (&Size, Option<Polled<'_>>),
     recorded: Option<&ScalingDecision>,
     observed: &Observed,
     now: Timestamp,
 ) -> ScalerOutput {
-    let policy = match &pool.size {
+    let policy = match size {
         Size::Scaled(policy) => policy,
         Size::Fixed(replicas) => return fixed(*replicas, pool.concurrency, recorded, now),
     };
-    let snapshots = &observed.snapshots;
-    let statistics = snapshots.rabbitmq.as_ref();
-    let window = statistics
-        .and_then(|snapshot| snapshot.answer.as_ref())
-        .and_then(|answer| answer.value.history.of(&pool.queue));
-    let workers = snapshots.workers.as_ref();
+    let workers = observed.snapshots.workers.as_ref();
     let workers = workers.and_then(|snapshot| Some(&snapshot.answer.as_ref()?.value));
     let input = ScalerInput {
-        window,
+        window: polled.and_then(|polled| polled.window),
         service_time: workers.and_then(|reading| reading.service_time),
         in_flight: workers.map(WorkerReading::in_flight),
         // During a release both revisions have the same size.
@@ -348,7 +342,7 @@ fn fixed(
 /// Empty while the queue's declaration and all revisions are unknown.
 fn objects(
     pool: &ValidatedPool,
-    declared: &Declared<'_>,
+    declared: &Declared,
     release: Option<&release::Decision>,
     observed: &Observed,
 ) -> Result<Vec<Object>, serde_json::Error> {
@@ -371,7 +365,7 @@ fn objects(
 fn template(
     pool: &ValidatedPool,
     revision: &Revision,
-    declared: &Declared<'_>,
+    declared: &Declared,
     observed: &Observed,
 ) -> Result<Option<Template>, serde_json::Error> {
     let name = build::revision_name(pool, revision);
@@ -379,8 +373,8 @@ fn template(
     let noted = declared.configuration.note.clone().filter(|_| is_declared);
     let template = if let Some(kept) = Template::kept(&name, observed) {
         Some(kept)
-    } else if let Some(queue) = declared.queue.filter(|_| is_declared) {
-        let mut pod = build::pod_template(pool, declared, revision, queue)?;
+    } else if let Some(queue) = declared.queue.as_ref().filter(|_| is_declared) {
+        let mut pod = pod::template(pool, declared, revision, queue)?;
         quota::add_required_limits(&mut pod, &observed.quotas);
         let template = Template::new(&name, pod, observed);
         Some(template.with_copies(declared.configuration.stored()))

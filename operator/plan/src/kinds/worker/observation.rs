@@ -13,7 +13,7 @@ use crate::{
 /// one while no revision has workers.
 pub(super) fn observe(
     pool: &ValidatedPool,
-    declared: &Declared<'_>,
+    declared: &Declared,
     observed: &Observed,
     pruning: &[PruneRecord],
     quota_headroom: QuotaHeadroom,

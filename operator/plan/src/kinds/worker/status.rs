@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::Pod};
 use orlop_contract::worker::{BrokerError, BrokerErrorKind};
 use orlop_crds::{
-    CommonStatus as _, ConditionType, Reason, RootCause, WorkerPoolStatus,
+    BindingReference, CommonStatus as _, ConditionType, Reason, RootCause, WorkerPoolStatus,
     release::{HandoverMode, ReleasePhase, ReleaseRecord},
     worker_pool::{EffectivePool, ScalingDecision},
 };
@@ -12,6 +12,7 @@ use orlop_crds::{
 use super::{
     Declared, build,
     scaler::{ScalerOutput, StatisticsState},
+    source::Polled,
     validate::{Size, ValidatedPool},
 };
 use crate::{
@@ -28,10 +29,12 @@ use crate::{
 /// State of a worker pool in one pass.
 pub(super) struct View<'a> {
     pub(super) pool: &'a ValidatedPool,
-    pub(super) declared: &'a Declared<'a>,
+    pub(super) declared: &'a Declared,
     pub(super) record: &'a ReleaseRecord,
     pub(super) policy: &'a ReleasePolicy,
     pub(super) decision: &'a ScalerOutput,
+    pub(super) size: &'a Size,
+    pub(super) polled: Option<Polled<'a>>,
     pub(super) observed: &'a Observed,
     pub(super) now: Timestamp,
 }
@@ -64,7 +67,7 @@ impl View<'_> {
         let pool = self.pool;
         let counts = self.counts(self.active());
         let desired = self.decision.record.desired;
-        let (min, max) = pool.bounds();
+        let (min, max) = self.size.bounds();
         let number = |count: u32| i32::try_from(count).unwrap_or(i32::MAX);
         let selector = |active: Revision| labels::selector_text(&build::selector(pool, &active));
         WorkerPoolStatus {
@@ -77,10 +80,13 @@ impl View<'_> {
             effective: Some(EffectivePool {
                 image: pool.image.clone(),
                 concurrency: pool.concurrency.into(),
-                prefetch: pool.prefetch.into(),
+                prefetch: pool
+                    .handler()
+                    .filter(|_| pool.group.is_none())
+                    .map(|_| pool.prefetch.into()),
                 min: number(min),
                 max: number(max),
-                timeout: pool.handler.timeout,
+                timeout: pool.handler().map(|handler| handler.timeout),
                 drain: pool.drain,
                 exclusive_volume: self.declared.exclusive.volume().map(str::to_owned),
             }),
@@ -96,8 +102,9 @@ impl View<'_> {
         };
         let snapshots = &self.observed.snapshots;
         let is_scaled = matches!(self.pool.size, Size::Scaled(_));
-        let polled_broker = !is_scaled || snapshots.rabbitmq.is_some();
-        let polled_workers = self.observed.pods.is_empty() || snapshots.workers.is_some();
+        let polled_broker = !is_scaled || self.polled.is_some();
+        let has_statistics = self.pool.handler().is_some() && !self.observed.pods.is_empty();
+        let polled_workers = !has_statistics || snapshots.workers.is_some();
         let is_known =
             (polled_broker && polled_workers) || readiness.reason() < Reason::StatisticsMissing;
         let was_polled = || {
@@ -178,19 +185,24 @@ impl View<'_> {
         }
         if self.declared.queue.is_none() {
             let message = format!(
-                "queue '{}' is not declared on BrokerTier '{}'",
-                pool.queue, pool.broker
+                "{} is not declared on BrokerTier '{}'",
+                self.queue(),
+                pool.broker
             );
             return Some(self.root_cause(Reason::QueueMissing, message));
         }
-        if !exists(Kind::AppService, &pool.handler.service) {
-            let message = format!(
-                "AppService '{}', which handles the jobs, does not exist",
-                pool.handler.service
-            );
+        let mut names = pool
+            .targets()
+            .into_iter()
+            .map(service::bindings::object_name);
+        if let Some(ObjectName { kind, name }) = names.find(|it| !exists(it.kind, &it.name)) {
+            let role = pool
+                .handler()
+                .map_or("the workers use", |_| "handles the jobs");
+            let message = format!("{} '{name}', which {role}, does not exist", kind.as_str());
             return Some(self.root_cause(Reason::DependencyMissing, message));
         }
-        let binding = build::binding(pool);
+        let binding = BindingReference::of(&pool.broker).name;
         let mut secrets = self.observed.secrets.iter();
         let is_bound = secrets.any(|secret| secret.metadata.name.as_ref() == Some(&binding));
         (!is_bound).then(|| {
@@ -207,15 +219,15 @@ impl View<'_> {
             let broker = worker.broker_error.as_ref();
             let handler = worker.handler_failure.as_ref();
             let broker = broker.map(|error| self.broker_error(error));
-            let handler = handler.map(|failure| self.handler_failure(failure));
+            let handler = handler.zip(self.pool.handler());
+            let handler = handler.map(|(failure, it)| self.handler_failure(&it.service, failure));
             broker.into_iter().chain(handler)
         });
         causes.min()
     }
 
-    fn handler_failure(&self, failure: &str) -> RootCause {
-        let service = &self.pool.handler.service;
-        if self.is_handler_switched_off() {
+    fn handler_failure(&self, service: &str, failure: &str) -> RootCause {
+        if self.is_switched_off(service) {
             let message = "it handles jobs, but has no replicas".to_owned();
             let cause = Cause {
                 reason: Reason::HandlerFailing,
@@ -231,9 +243,15 @@ impl View<'_> {
         self.root_cause(Reason::HandlerFailing, message)
     }
 
-    /// Whether the service that handles the jobs is declared with `replicas: 0`.
-    fn is_handler_switched_off(&self) -> bool {
-        let name = Some(self.pool.handler.service.as_str());
+    /// The queue or the topic, for a message.
+    fn queue(&self) -> String {
+        let kind = self.pool.group.as_ref().map_or("queue", |_| "topic");
+        format!("{kind} '{}'", self.pool.queue)
+    }
+
+    /// Whether the service is declared with `replicas: 0`.
+    fn is_switched_off(&self, service: &str) -> bool {
+        let name = Some(service);
         let mut services = self.observed.services.iter();
         let service = services.find(|service| service.metadata.name.as_deref() == name);
         service.is_some_and(|service| service.spec.template.fixed_replicas() == Some(0))
@@ -248,7 +266,7 @@ impl View<'_> {
                 Reason::CredentialsRefused,
                 format!(
                     "broker '{broker}' refuses the credentials in Secret '{}': {message}",
-                    build::binding(self.pool)
+                    BindingReference::of(broker).name
                 ),
             ),
             BrokerErrorKind::QueueMissing => (
@@ -292,13 +310,12 @@ impl View<'_> {
         if matches!(self.pool.size, Size::Fixed(_)) {
             return None;
         }
-        let snapshot = self.observed.snapshots.rabbitmq.as_ref()?;
-        let failure = snapshot.failure.as_ref().map(ReadFailure::to_string);
+        let failure = self.polled?.failure.map(ReadFailure::to_string);
         let (broker, queue) = (&self.pool.broker, &self.pool.queue);
         let why = match self.decision.statistics {
             StatisticsState::Current | StatisticsState::Contradictory => return None,
             StatisticsState::NotRead if failure.is_none() => {
-                let message = format!("queue '{queue}' does not exist on broker '{broker}' yet");
+                let message = format!("{} does not exist on broker '{broker}' yet", self.queue());
                 return Some(self.root_cause(Reason::DependencyNotReady, message));
             }
             StatisticsState::Missing => {

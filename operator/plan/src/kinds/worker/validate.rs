@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use orlop_contract::worker::{CONCURRENCY_MAX, PREFETCH_MAX};
 use orlop_crds::{
-    WorkerPool,
-    pod::{Amounts, PodExtensions, ProgramOptions, Resources},
+    WorkerPool, WorkerPoolSpec,
+    app_service::{Use, UseTarget},
+    pod::{Amounts, PodExtensions, ProgramOptions, Resources, SidecarProbes},
     release::{self, HandoverMode, ReleaseRecord, WorkerRelease},
     tier::DeletionPolicy,
     worker_pool::Scale,
@@ -31,13 +32,16 @@ pub struct ValidatedPool {
     pub(super) identity: Tier,
     pub(super) image: String,
     pub(super) broker: String,
+    /// Name of the queue or of the topic.
     pub(super) queue: String,
-    pub(super) handler: Handler,
+    /// The consumer group, if the broker is a Kafka.
+    pub(super) group: Option<String>,
+    pub(super) consumer: Consumer,
     pub(super) concurrency: u16,
     pub(super) prefetch: u16,
     pub(super) size: Size,
     pub(super) drain: orlop_crds::Duration,
-    pub(super) resources: Resources,
+    pub(super) resources: Option<Resources>,
     pub(super) program: ProgramOptions,
     pub(super) extensions: PodExtensions,
     /// ConfigMaps and Secrets that the pods read.
@@ -49,9 +53,28 @@ pub struct ValidatedPool {
     pub(super) record: ReleaseRecord,
     /// Whether the status records that no worker is needed.
     pub(super) is_idle: bool,
+    /// Largest number of workers in the status.
+    pub(super) recorded_max: Option<u32>,
     /// Command in the annotation of the object.
     pub(super) command: Option<String>,
     pub(super) cluster_domain: String,
+}
+
+/// The program that takes the jobs.
+#[derive(Clone, Debug)]
+pub(super) enum Consumer {
+    /// Orlop's worker runtime, which sends them to a handler.
+    Runtime(Handler),
+    Own(Box<OwnConsumer>),
+}
+
+/// A program of the user that connects to the broker itself.
+#[derive(Clone, Debug)]
+pub(super) struct OwnConsumer {
+    pub(super) command: Vec<String>,
+    pub(super) args: Vec<String>,
+    pub(super) probes: SidecarProbes,
+    pub(super) uses: Vec<Use>,
 }
 
 /// The service that handles the jobs.
@@ -82,7 +105,13 @@ pub(super) fn validate(object: &WorkerPool, settings: &Settings) -> Result<Valid
         Some(scale) => Size::Scaled(policy(scale, concurrency)?),
         None => Size::Fixed(count("spec.replicas", spec.fixed_replicas().unwrap_or(0))?),
     };
-    let http = &spec.handler.http;
+    let (consumer, image) = consumer(spec, settings)?;
+    let group = spec
+        .source
+        .kafka
+        .as_ref()
+        .map(|it| it.group.as_ref().unwrap_or(&identity.name));
+    let effective = object.status.as_ref().and_then(|it| it.effective.as_ref());
     let revision_spec = serde_json::to_value(spec)
         .map(revision_fields)
         .map_err(|error| Invalid::new("spec", error.to_string()))?;
@@ -93,20 +122,20 @@ pub(super) fn validate(object: &WorkerPool, settings: &Settings) -> Result<Valid
     let command = annotations.and_then(|annotations| annotations.get(release::COMMAND));
     let scaling = object.status.as_ref().and_then(|it| it.scaling.as_ref());
     Ok(ValidatedPool {
+        group: group.cloned(),
         identity,
-        image: image("spec.image", spec.image.as_ref(), &settings.images.worker)?,
-        broker: spec.source.rabbitmq.broker.clone(),
-        queue: spec.source.rabbitmq.queue.clone(),
-        handler: Handler {
-            service: http.service.clone(),
-            path: http.path.clone(),
-            timeout: http.timeout(),
-        },
+        image,
+        broker: spec.source.broker().to_owned(),
+        queue: spec.source.queue().to_owned(),
+        consumer,
         concurrency,
         prefetch,
         size,
         drain: spec.drain(),
-        resources: spec.resources.clone().unwrap_or_else(default_resources),
+        resources: spec
+            .resources
+            .clone()
+            .or_else(|| spec.handler.as_ref().map(|_| default_resources())),
         sources: Sources::of(&spec.program, &spec.extensions),
         program: spec.program.clone(),
         extensions: spec.extensions.clone(),
@@ -118,12 +147,66 @@ pub(super) fn validate(object: &WorkerPool, settings: &Settings) -> Result<Valid
             .map(|status| status.record.clone())
             .unwrap_or_default(),
         is_idle: scaling.is_some_and(|scaling| scaling.desired == 0),
+        recorded_max: effective.and_then(|it| it.max.try_into().ok()),
         command: command.cloned(),
         cluster_domain: settings.cluster_domain.clone(),
     })
 }
 
+/// The program of the workers and its image.
+fn consumer(spec: &WorkerPoolSpec, settings: &Settings) -> Result<(Consumer, String), Invalid> {
+    let Some(handler) = &spec.handler else {
+        let own = OwnConsumer {
+            command: spec.command.clone(),
+            args: spec.args.clone(),
+            probes: spec.probes.clone().unwrap_or_default(),
+            uses: spec.uses.clone(),
+        };
+        let missing = || Invalid::new("spec.image", "must be set without `handler`");
+        return Ok((
+            Consumer::Own(Box::new(own)),
+            spec.image.clone().ok_or_else(missing)?,
+        ));
+    };
+    let handler = Handler {
+        service: handler.http.service.clone(),
+        path: handler.http.path.clone(),
+        timeout: handler.http.timeout(),
+    };
+    let images = &settings.images;
+    let default = spec
+        .source
+        .kafka
+        .as_ref()
+        .map_or(&images.worker, |_| &images.kafka_runtime);
+    Ok((
+        Consumer::Runtime(handler),
+        image("spec.image", spec.image.as_ref(), default)?,
+    ))
+}
+
 impl ValidatedPool {
+    /// `None` for the user's own consumer.
+    pub(super) const fn handler(&self) -> Option<&Handler> {
+        match &self.consumer {
+            Consumer::Runtime(handler) => Some(handler),
+            Consumer::Own(_) => None,
+        }
+    }
+
+    /// The objects to which the workers connect, the broker first.
+    pub(super) fn targets(&self) -> Vec<UseTarget<'_>> {
+        let mut targets = vec![match self.group {
+            Some(_) => UseTarget::Kafka(&self.broker),
+            None => UseTarget::Broker(&self.broker),
+        }];
+        match &self.consumer {
+            Consumer::Runtime(handler) => targets.push(UseTarget::Service(&handler.service)),
+            Consumer::Own(own) => targets.extend(own.uses.iter().filter_map(Use::target)),
+        }
+        targets
+    }
+
     pub(super) fn mounter(&self) -> Mounter<'_> {
         Mounter {
             kind: Kind::WorkerPool,
@@ -141,12 +224,14 @@ impl ValidatedPool {
             _ => (self.release.mode == Some(HandoverMode::Overlap)).then_some(Conflict::Overlap),
         }
     }
+}
 
+impl Size {
     /// Minimum and maximum number of workers.
-    pub(super) fn bounds(&self) -> (u32, u32) {
-        match &self.size {
-            Size::Fixed(replicas) => (*replicas, *replicas),
-            Size::Scaled(policy) => (policy.min, policy.max),
+    pub(super) const fn bounds(&self) -> (u32, u32) {
+        match self {
+            Self::Fixed(replicas) => (*replicas, *replicas),
+            Self::Scaled(policy) => (policy.min, policy.max),
         }
     }
 }

@@ -88,6 +88,7 @@ impl DataServices {
     pub(crate) fn perform(&mut self, api: &ApiServer, action: &Action) -> Result<(), ApiError> {
         match action {
             Action::Postgres(task) => panic!("a database without backups gets {}", task.path),
+            Action::Kafka(task) => panic!("this model has no Kafka: {task:?}"),
             Action::RabbitMq(task) => {
                 let RabbitMqTask { source, action } = &**task;
                 let volume = volume_of_broker(api, source).ok_or(ApiError::Unclear("refused"))?;
@@ -236,6 +237,7 @@ fn declare(broker: &mut BrokerReading, vhost: &str, action: broker::Action) {
     match action {
         broker::Action::PutVhost => {
             broker.vhosts.insert(vhost.to_owned());
+            broker.has_quorum_default = true;
         }
         broker::Action::PutUser { name, user } => {
             broker.users.insert(name, user);
@@ -256,6 +258,9 @@ fn declare(broker: &mut BrokerReading, vhost: &str, action: broker::Action) {
                 ..Queue::default()
             };
             broker.queues.insert(name, queue);
+        }
+        broker::Action::AddMember(_) | broker::Action::RemoveMember(_) => {
+            panic!("a broker with one node must not {action}")
         }
     }
 }

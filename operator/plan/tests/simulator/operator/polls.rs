@@ -28,6 +28,8 @@ impl Polls {
         let Sources {
             // A database with one node and without backups needs no answer of its agent.
             postgres: _,
+            // All brokers of the simulator are RabbitMQ.
+            kafka: _,
             rabbitmq,
             valkey,
             workers,

@@ -64,20 +64,12 @@ pub(super) fn event(
     let Event {
         name,
         when,
-        publish: Publish { broker, queue },
+        publish,
         payload,
     } = event;
     let at = format!("{at}.events[{name}]");
     check_name(&at, name, problems);
-    if broker
-        .as_deref()
-        .is_some_and(|broker| !bound::is_label(broker, 52))
-    {
-        problems.add(format!("{at}.publish.broker"), NOT_A_LABEL);
-    }
-    if !bound::is_label(queue, 40) {
-        problems.add(format!("{at}.publish.queue"), NOT_A_LABEL);
-    }
+    check_publish(&format!("{at}.publish"), publish, problems);
     if payload.len() > 32 {
         problems.add(format!("{at}.payload"), "at most 32 fields are allowed");
     }
@@ -94,7 +86,8 @@ pub(super) fn event(
     ModelEvent {
         name: name.clone(),
         on: *when,
-        queue: queue.clone(),
+        queue: publish.destination().to_owned(),
+        priority: publish.priority.and_then(|it| it.try_into().ok()),
         payload: if payload.is_empty() {
             vec![System::Id.name().to_owned()]
         } else {
@@ -149,4 +142,35 @@ fn column_of(field: &str, columns: &[Column]) -> Option<String> {
 
 fn unknown_field(name: &str) -> String {
     format!("field or relation `{name}` is not declared")
+}
+
+fn check_publish(at: &str, publish: &Publish, problems: &mut Problems) {
+    let Publish {
+        broker,
+        queue,
+        topic,
+        priority,
+    } = publish;
+    for (field, name, chars) in [("broker", broker, 52), ("queue", queue, 40)] {
+        if name.as_ref().is_some_and(|it| !bound::is_label(it, chars)) {
+            problems.add(format!("{at}.{field}"), NOT_A_LABEL);
+        }
+    }
+    if topic
+        .as_deref()
+        .is_some_and(|it| !crate::kafka::is_name(it))
+    {
+        let message = "must have only letters, digits, dots, dashes and underscores";
+        problems.add(format!("{at}.topic"), message);
+    }
+    if queue.is_some() == topic.is_some() {
+        problems.add(at.to_owned(), "exactly one of `queue`, `topic` must be set");
+    }
+    let priorities = 0..=i32::from(crate::queue::PRIORITY_MAX);
+    if priority.is_some() && topic.is_some() {
+        let message = "must not be set with `topic`, because Kafka has no priorities";
+        problems.add(format!("{at}.priority"), message);
+    } else if priority.is_some_and(|it| !priorities.contains(&it)) {
+        problems.add(format!("{at}.priority"), "must be from 0 to 31");
+    }
 }

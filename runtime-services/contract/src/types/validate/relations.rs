@@ -86,18 +86,21 @@ fn check_names(model: &Model, problems: &mut Problems) {
 
 /// Checks that all events use one broker, because an API publishes to one broker only.
 fn check_brokers(types: &[Type], problems: &mut Problems) {
-    let mut first = None;
+    let (mut first, mut first_has_topic) = (None, None);
     for declared in types {
         for event in &declared.events {
+            let at = || format!("types[{}].events[{}].publish", declared.name, event.name);
+            let has_topic = event.publish.topic.is_some();
+            if *first_has_topic.get_or_insert(has_topic) != has_topic {
+                let message = "must not mix `queue` and `topic` in the events of one API";
+                problems.add(at(), message);
+            }
             let Some(broker) = event.publish.broker.as_deref() else {
                 continue;
             };
             if *first.get_or_insert(broker) != broker {
                 problems.add(
-                    format!(
-                        "types[{}].events[{}].publish.broker",
-                        declared.name, event.name
-                    ),
+                    format!("{}.broker", at()),
                     "must be the same broker for all events of one API",
                 );
             }

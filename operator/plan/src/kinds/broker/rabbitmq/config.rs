@@ -9,11 +9,8 @@ use orlop_contract::queue::{
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::{
-    reading::{Permission, User},
-    validate::ValidatedBroker,
-};
-use crate::kinds::tier::Rendering;
+use super::reading::{Permission, User};
+use crate::kinds::{broker::nodes::Nodes, tier::Rendering};
 
 /// Mount path of the [configuration files](files).
 pub(super) const CONFIG_PATH: &str = "/etc/orlop/rabbitmq";
@@ -39,11 +36,22 @@ const LOG_MAX: u64 = 512 * MEBI;
 /// RabbitMQ's default. Each queue has one segment file at least.
 const SEGMENT_MAX: u64 = 64_000_000;
 
-/// Configuration files by name. They contain no secrets.
-pub(super) fn files(broker: &ValidatedBroker) -> BTreeMap<String, String> {
+/// Settings for clients that were not written for quorum queues. Celery's remote control needs queues
+/// that are neither durable nor exclusive, and some clients name the type `classic` when they declare a
+/// queue that exists.
+const FOR_CLIENTS: &str = "\
+deprecated_features.permit.transient_nonexcl_queues = true
+quorum_queue.property_equivalence.relaxed_checks_on_redeclaration = true
+";
+
+/// Configuration files by name. They contain no secrets. `members` is the number of nodes that exist.
+pub(super) fn files(nodes: &Nodes, members: u8) -> BTreeMap<String, String> {
     BTreeMap::from([
-        (CONF.to_owned(), conf(broker)),
-        (ADVANCED.to_owned(), advanced(broker)),
+        (
+            CONF.to_owned(),
+            conf(nodes) + FOR_CLIENTS + &cluster(nodes, members),
+        ),
+        (ADVANCED.to_owned(), advanced(nodes)),
         (
             PLUGINS.to_owned(),
             "[rabbitmq_management,rabbitmq_prometheus].\n".to_owned(),
@@ -51,13 +59,34 @@ pub(super) fn files(broker: &ValidatedBroker) -> BTreeMap<String, String> {
     ])
 }
 
+/// How a node with an empty volume finds the others. A node with data knows them.
+fn cluster(nodes: &Nodes, members: u8) -> String {
+    if members == 1 {
+        return String::new();
+    }
+    let peers = (0..members).map(|index| {
+        let host = nodes.host(index);
+        format!("cluster_formation.classic_config.nodes.{index} = rabbit@{host}\n")
+    });
+    // With a limit it would give up and start a cluster of its own, behind the same Service.
+    let settings = [
+        "cluster_formation.peer_discovery_backend = classic_config\n",
+        "cluster_formation.discovery_retry_limit = unlimited\n",
+    ];
+    settings
+        .map(str::to_owned)
+        .into_iter()
+        .chain(peers)
+        .collect()
+}
+
 /// Settings without a key in `rabbitmq.conf` of all supported versions.
-fn advanced(broker: &ValidatedBroker) -> String {
+fn advanced(nodes: &Nodes) -> String {
     let interval = format!("{{quorum_tick_interval, {STATISTICS_MILLIS}}}");
-    match broker.rendering {
+    match nodes.rendering {
         Rendering::V1 => format!("[{{rabbit, [{interval}]}}].\n"),
         Rendering::V2 => {
-            let log = log_max(broker);
+            let log = log_max(nodes);
             let segment = log.min(SEGMENT_MAX);
             // RabbitMQ from 4.3 reads the first key, older versions read the one of `ra`.
             format!(
@@ -73,14 +102,14 @@ fn advanced(broker: &ValidatedBroker) -> String {
 /// the old one, on the volume and in memory, until its messages are written to segment files.
 ///
 /// A sixteenth of the volume and an eighth of the memory leave room for both logs below the alarms.
-fn log_max(broker: &ValidatedBroker) -> u64 {
-    let fitting = (broker.disk / 16).min(broker.memory / 8);
+fn log_max(nodes: &Nodes) -> u64 {
+    let fitting = (nodes.disk / 16).min(nodes.memory / 8);
     fitting.clamp(LOG_MIN, LOG_MAX)
 }
 
-fn conf(broker: &ValidatedBroker) -> String {
-    let text = conf_of_rendering_1(broker);
-    match broker.rendering {
+fn conf(nodes: &Nodes) -> String {
+    let text = conf_of_rendering_1(nodes);
+    match nodes.rendering {
         Rendering::V1 => text,
         // The size of the log is in the other file.
         Rendering::V2 => text
@@ -91,11 +120,10 @@ fn conf(broker: &ValidatedBroker) -> String {
     }
 }
 
-/// This text must not change: a change would write the ConfigMap of every existing broker.
-fn conf_of_rendering_1(broker: &ValidatedBroker) -> String {
+fn conf_of_rendering_1(nodes: &Nodes) -> String {
     // RabbitMQ blocks publishers below this free space. It is enough to compact the log.
-    let disk_free_min = (broker.disk / 10).clamp(32 * MEBI, 2 * GIBI);
-    let log_max = (broker.disk / 16).clamp(LOG_MIN, LOG_MAX);
+    let disk_free_min = (nodes.disk / 10).clamp(32 * MEBI, 2 * GIBI);
+    let log_max = (nodes.disk / 16).clamp(LOG_MIN, LOG_MAX);
     format!(
         "\
 listeners.tcp.default = {AMQP_PORT}
@@ -122,7 +150,7 @@ vm_memory_high_watermark.relative = 0.6
 disk_free_limit.absolute = {disk_free_min}
 raft.wal_max_size_bytes = {log_max}
 ",
-        memory = broker.memory,
+        memory = nodes.memory,
     )
 }
 
@@ -151,7 +179,8 @@ pub(super) fn definitions(users: &BTreeMap<String, User>) -> Value {
             json!({"user": user, "vhost": VHOST, "configure": configure, "write": write, "read": read})
         })
         .collect();
-    json!({"vhosts": [{"name": VHOST}], "users": users, "permissions": permissions})
+    let vhost = json!({"name": VHOST, "metadata": {"default_queue_type": "quorum"}});
+    json!({"vhosts": [vhost], "users": users, "permissions": permissions})
 }
 
 /// The broker's users by name.
@@ -171,19 +200,14 @@ pub(super) fn users(admin_password: &str, app_password: &str) -> BTreeMap<String
 
 /// Permissions in the virtual host by user.
 pub(super) fn permissions() -> BTreeMap<String, Permission> {
-    let permission = |configure: &str, write: &str, read: &str| Permission {
-        configure: configure.to_owned(),
-        write: write.to_owned(),
-        read: read.to_owned(),
+    // Most clients declare the queues and exchanges that they use.
+    let all = Permission {
+        configure: ".*".to_owned(),
+        write: ".*".to_owned(),
+        read: ".*".to_owned(),
     };
-    BTreeMap::from([
-        (ADMIN_USER.to_owned(), permission(".*", ".*", ".*")),
-        // Clients publish through the default exchange.
-        (
-            APP_USER.to_owned(),
-            permission("^$", "^amq\\.default$", ".*"),
-        ),
-    ])
+    let users = [ADMIN_USER, APP_USER].map(|user| (user.to_owned(), all.clone()));
+    users.into()
 }
 
 /// RabbitMQ's format: four bytes of salt and the SHA-256 of salt and password, in base64. The salt
@@ -201,7 +225,10 @@ fn password_hash(password: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Images, Settings, kinds::broker::validate::validate};
+    use crate::{
+        Images, Settings,
+        kinds::broker::validate::{ValidatedBroker, validate},
+    };
 
     fn broker(storage: &str, memory: &str) -> ValidatedBroker {
         let resources = json!({"limits": {"memory": memory}});
@@ -227,7 +254,7 @@ mod tests {
             ("1Ti", "16Gi", 512 * MEBI),
         ] {
             let broker = broker(storage, memory);
-            let files = files(&broker);
+            let files = files(broker.nodes().unwrap(), 1);
             let advanced = &files[ADVANCED];
             for key in ["quorum_wal_max_size_bytes", "wal_max_size_bytes"] {
                 let setting = format!("{{{key}, {log}}}");
@@ -250,10 +277,9 @@ mod tests {
     }
 
     #[test]
-    fn only_the_operator_may_configure_the_broker() {
+    fn only_the_operator_may_change_users_and_policies() {
         let (users, permissions) = (users("a", "b"), permissions());
         assert!(users.keys().eq(permissions.keys()));
-        assert_eq!(permissions[APP_USER].configure, "^$");
         assert!(users[APP_USER].tags.is_empty());
     }
 }

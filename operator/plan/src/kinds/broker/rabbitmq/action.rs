@@ -10,6 +10,7 @@ use super::reading::{Permission, Policy, User};
 /// One change of a broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
+    /// Creates the virtual host, or makes quorum queues its default.
     PutVhost,
     PutUser {
         name: String,
@@ -31,6 +32,19 @@ pub enum Action {
     DeclareQueue {
         name: String,
     },
+    /// Gives a quorum queue a member on a node. The member votes once it has all messages.
+    AddMember(Member),
+    /// RabbitMQ refuses to remove the last member of a queue.
+    RemoveMember(Member),
+}
+
+/// The copy of a quorum queue on one node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Member {
+    pub vhost: String,
+    pub queue: String,
+    /// DNS name of the node.
+    pub node: String,
 }
 
 impl fmt::Display for Action {
@@ -42,6 +56,12 @@ impl fmt::Display for Action {
             Self::PutPolicy { name, .. } => write!(f, "set policy '{name}'"),
             Self::DeletePolicy { name } => write!(f, "delete policy '{name}'"),
             Self::DeclareQueue { name } => write!(f, "declare queue '{name}'"),
+            Self::AddMember(Member { queue, node, .. }) => {
+                write!(f, "add a member on {node} to queue '{queue}'")
+            }
+            Self::RemoveMember(Member { queue, node, .. }) => {
+                write!(f, "remove the member on {node} from queue '{queue}'")
+            }
         }
     }
 }

@@ -18,6 +18,7 @@ use super::{
 /// Desired users, permissions, policies and queues.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Topology {
+    /// Empty for an external broker, in which Orlop only declares queues and their policies.
     pub(crate) users: BTreeMap<String, User>,
     pub(crate) permissions: BTreeMap<String, Permission>,
     /// By the name of the queue that each policy configures.
@@ -44,8 +45,11 @@ pub(crate) struct TopologyDiff {
     /// Queues whose name is used by a queue of another type or with other arguments. The value
     /// describes that queue.
     pub(crate) conflicts: BTreeMap<String, String>,
-    /// Existing queues that the spec does not declare.
+    /// Queues that Orlop has declared and that the spec no longer has.
     pub(crate) undeclared: BTreeSet<String>,
+    /// Whether something is missing that clients need. Policies and permissions are replaced while
+    /// their queues are in use, for example after an upgrade of the operator.
+    pub(crate) is_incomplete: bool,
 }
 
 impl TopologyDiff {
@@ -57,27 +61,10 @@ impl TopologyDiff {
                 .strip_prefix(name)
                 .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
         };
-        let is_missing = self.actions.iter().any(|action| match action {
-            Action::DeclareQueue { name } => belongs(name),
-            Action::PutVhost
-            | Action::PutUser { .. }
-            | Action::PutPermission { .. }
-            | Action::PutPolicy { .. }
-            | Action::DeletePolicy { .. } => false,
-        });
+        let mut actions = self.actions.iter();
+        let is_missing =
+            actions.any(|it| matches!(it, Action::DeclareQueue { name } if belongs(name)));
         !is_missing && !self.conflicts.keys().any(|queue| belongs(queue))
-    }
-
-    /// Whether something is missing that clients need. Policies are replaced while their queues are
-    /// in use, for example after an upgrade of the operator.
-    pub(crate) fn is_incomplete(&self) -> bool {
-        self.actions.iter().any(|action| match action {
-            Action::PutVhost
-            | Action::PutUser { .. }
-            | Action::PutPermission { .. }
-            | Action::DeclareQueue { .. } => true,
-            Action::PutPolicy { .. } | Action::DeletePolicy { .. } => false,
-        })
     }
 }
 
@@ -86,6 +73,9 @@ const PRIORITY: i64 = 100;
 
 /// Prefix of the names of Orlop's policies.
 const PREFIX: &str = "orlop.";
+
+/// Name of the policy for the queues that applications declare themselves.
+const OWN_QUEUES: &str = "orlop-own-queues";
 
 /// How often a message is delivered again after a consumer returned it or disconnected, before it
 /// becomes a dead letter. This is RabbitMQ's default, set explicitly so that another default
@@ -180,10 +170,16 @@ impl Topology {
     /// because a message gets its time to live when it enters the queue.
     pub(crate) fn diff(&self, reading: &BrokerReading) -> TopologyDiff {
         let mut actions = Vec::new();
-        if !reading.vhosts.contains(VHOST) {
+        let is_own = !self.users.is_empty();
+        if is_own && !(reading.vhosts.contains(VHOST) && reading.has_quorum_default) {
             actions.push(Action::PutVhost);
         }
         actions.extend(self.missing_users(reading));
+        let policy = of_own_queues();
+        if is_own && reading.policies.get(OWN_QUEUES) != Some(&policy) {
+            let name = OWN_QUEUES.to_owned();
+            actions.push(Action::PutPolicy { name, policy });
+        }
         actions.extend(self.missing_policies(reading));
         actions.extend(self.unused_policies(reading));
         let mut conflicts = BTreeMap::new();
@@ -198,8 +194,19 @@ impl Topology {
         let undeclared = reading
             .queues
             .keys()
-            .filter(|name| !self.policies.contains_key(*name));
+            .filter(|name| !self.policies.contains_key(*name))
+            .filter(|name| reading.policies.contains_key(&policy_name(name)));
+        let is_needed = |action: &Action| match action {
+            Action::PutVhost => !reading.vhosts.contains(VHOST),
+            Action::PutPermission { user, .. } => !reading.permissions.contains_key(user),
+            Action::PutUser { .. } | Action::DeclareQueue { .. } => true,
+            Action::PutPolicy { .. }
+            | Action::DeletePolicy { .. }
+            | Action::AddMember(_)
+            | Action::RemoveMember(_) => false,
+        };
         TopologyDiff {
+            is_incomplete: actions.iter().any(is_needed),
             actions,
             conflicts,
             undeclared: undeclared.cloned().collect(),
@@ -249,6 +256,17 @@ impl Topology {
     }
 }
 
+/// A queue that an application declares has no dead-letter queue. With RabbitMQ's delivery limit it would
+/// drop a job after twenty stopped consumers. Every other policy has a higher priority.
+fn of_own_queues() -> Policy {
+    Policy {
+        pattern: ".*".to_owned(),
+        apply_to: "quorum_queues".to_owned(),
+        priority: -1,
+        definition: [("delivery-limit".to_owned(), Argument::Number(UNLIMITED))].into(),
+    }
+}
+
 /// Policy keys that move dead letters to `queue` at least once: a message stays until the other
 /// queue has confirmed it. RabbitMQ requires `reject-publish` for this strategy.
 fn dead_letters_to(queue: &str) -> [(&'static str, Argument); 4] {
@@ -261,7 +279,7 @@ fn dead_letters_to(queue: &str) -> [(&'static str, Argument); 4] {
     ]
 }
 
-pub(super) fn policy_name(queue: &str) -> String {
+pub(crate) fn policy_name(queue: &str) -> String {
     format!("{PREFIX}{queue}")
 }
 
@@ -313,7 +331,9 @@ mod tests {
         match action {
             Action::PutVhost => {
                 reading.vhosts.insert(VHOST.to_owned());
+                reading.has_quorum_default = true;
             }
+            Action::AddMember(_) | Action::RemoveMember(_) => panic!("{action:?}"),
             Action::PutUser { name, user } => {
                 reading.users.insert(name, user);
             }
@@ -438,7 +458,7 @@ mod tests {
         policy.definition.remove("consumer-timeout");
         let diff = topology.diff(&reading);
         assert_eq!(diff.actions.len(), 1);
-        assert!(diff.is_declared("jobs") && !diff.is_incomplete());
+        assert!(diff.is_declared("jobs") && !diff.is_incomplete);
     }
 
     #[test]

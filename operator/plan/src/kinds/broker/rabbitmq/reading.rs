@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
+use jiff::Timestamp;
+use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
 
-use super::window::History;
+use crate::kinds::broker::History;
 
 /// State of a RabbitMQ broker. Permissions, policies and queues are those of one virtual host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -15,6 +16,8 @@ pub struct BrokerReading {
     pub alarms: BTreeSet<Alarm>,
     /// Names of all virtual hosts.
     pub vhosts: BTreeSet<String>,
+    /// Whether a durable queue that a client declares without a type becomes a quorum queue.
+    pub has_quorum_default: bool,
     /// All users by name.
     pub users: BTreeMap<String, User>,
     /// By user name.
@@ -25,6 +28,41 @@ pub struct BrokerReading {
     pub queues: BTreeMap<String, Queue>,
     /// Earlier statistics of the queues. The poller fills it.
     pub history: History,
+    /// `None` for one node, and while the nodes cannot tell because they wait for a lost one.
+    pub cluster: Option<Cluster>,
+    /// The last number of acknowledged messages by node and queue. The poller adds up their growth,
+    /// because a sum of them would fall when a node restarts.
+    pub acknowledged_by_node: BTreeMap<(String, String), u64>,
+}
+
+impl BrokerReading {
+    /// Adds the present statistics to the history.
+    pub fn record(&mut self, at: Timestamp) {
+        let queues = self.queues.iter();
+        let queues = queues.map(|(name, queue)| (name.as_str(), queue.statistics));
+        self.history.push(at, &queues.collect());
+    }
+}
+
+/// The nodes of a broker and the places of its queues. Nodes have their DNS names.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Cluster {
+    /// All nodes that belong to the cluster, also those that do not run.
+    pub members: BTreeSet<String>,
+    /// The members that run, and whose copies of queues have nearly all messages.
+    pub in_sync: BTreeSet<String>,
+    /// The durable queues of all virtual hosts, without those that end with their connection.
+    pub placements: Vec<Placement>,
+}
+
+/// The nodes that have the messages of a queue.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Placement {
+    pub vhost: String,
+    pub queue: String,
+    /// Only a quorum queue can move to other nodes.
+    pub is_quorum: bool,
+    pub nodes: BTreeSet<String>,
 }
 
 /// A resource that is nearly used up.
@@ -71,6 +109,13 @@ pub enum Argument {
     Flag(bool),
     Number(i64),
     Text(String),
+    /// A list, a table or a fraction. Applications may declare queues with any arguments.
+    #[serde(deserialize_with = "ignore")]
+    Other,
+}
+
+fn ignore<'de, D: Deserializer<'de>>(deserializer: D) -> Result<(), D::Error> {
+    IgnoredAny::deserialize(deserializer).map(drop)
 }
 
 /// A queue and its statistics.

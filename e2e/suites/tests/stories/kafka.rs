@@ -1,0 +1,158 @@
+//! The worker and the outbox of an API with a real Kafka.
+
+use std::net::SocketAddr;
+
+use anyhow::{Context as _, Result, ensure};
+use http::Request;
+use orlop_crds::{BrokerTier, WorkerPool};
+use orlop_suites::{
+    JobLedger, Operator, TestNamespace, WAIT_MAX, eventually, eventually_intact, fixture,
+    in_namespace, send, with,
+};
+use serde_json::{Value, json};
+
+#[tokio::test]
+async fn jobs_and_events_keep_their_order_through_scaling_retries_and_a_release() -> Result<()> {
+    in_namespace("kafka", async |namespace| {
+        let (mut app, api) = (fixture("ledger-kafka")?, fixture("kafka-api")?);
+        for list in ["databases", "apis"] {
+            app["spec"][list] = api[list].clone();
+        }
+        let pool = app["spec"]["workers"][0].as_object_mut();
+        pool.context("the fixture has no pool")?.remove("replicas");
+        let scale = json!({"max": 10, "drainWithin": "5s"});
+        let app = with(app, "/spec/workers/0/scale", scale)?;
+        namespace.start(&app).await?;
+        let ledger = JobLedger::of(namespace).await?;
+
+        a_backlog_starts_one_worker_for_each_partition(namespace, &ledger).await?;
+        // Each of these jobs fails twice, and the later jobs of its key wait for it.
+        ledger
+            .post("/publish?queue=jobs&count=16&failures=2")
+            .await?;
+        ledger
+            .post("/publish?queue=jobs&count=600&millis=20")
+            .await?;
+        let released = with(app, "/spec/workers/0/concurrency", json!(2))?;
+        namespace.start(&released).await?;
+        let report = ledger.nothing_is_lost().await?;
+        ensure!(
+            (report.out_of_order, report.repeated) == (0, 0),
+            "{report:?}"
+        );
+
+        the_metrics_count_the_jobs(namespace, 2616.0).await?;
+        events_of_an_object_arrive_in_order(namespace, &ledger).await?;
+        a_dead_letter_is_counted_shown_and_requeued(namespace, &ledger).await
+    })
+    .await
+}
+
+async fn a_backlog_starts_one_worker_for_each_partition(
+    namespace: &TestNamespace,
+    ledger: &JobLedger,
+) -> Result<()> {
+    let desired = async || -> Result<i32> {
+        let status = namespace
+            .api::<WorkerPool>()
+            .get("app-workers")
+            .await?
+            .status;
+        Ok(status
+            .and_then(|it| it.scaling)
+            .context("no decision")?
+            .desired)
+    };
+    ensure!(desired().await? == 0, "there are workers without a job");
+    ledger.post("/publish?queue=jobs&count=2000").await?;
+    eventually(WAIT_MAX, "three workers start", async || {
+        let desired = desired().await?;
+        ensure!(desired == 3, "{desired} are decided");
+        Ok(())
+    })
+    .await
+}
+
+async fn the_metrics_count_the_jobs(namespace: &TestNamespace, jobs: f64) -> Result<()> {
+    let operator = Operator::of(&namespace.cluster);
+    eventually(
+        WAIT_MAX,
+        "the metrics have the progress of the pool",
+        async || {
+            let metrics = operator.metrics().await?;
+            let names = ["orlop_pool_waiting_jobs", "orlop_pool_finished_jobs_total"];
+            let counts = json!(names.map(|name| metrics.sum_in(name, namespace.name())));
+            ensure!(counts == json!([0.0, jobs]), "{counts}");
+            Ok(())
+        },
+    )
+    .await
+}
+
+async fn events_of_an_object_arrive_in_order(
+    namespace: &TestNamespace,
+    ledger: &JobLedger,
+) -> Result<()> {
+    let api = SocketAddr::new(namespace.service_ip("app-api").await?, 80);
+    let write = async |method: &str, path: &str, step: u32| -> Result<Value> {
+        let request = Request::builder().method(method).uri(path);
+        let request = request
+            .header("content-type", "application/json")
+            .header("if-match", "*");
+        let response = send(api, request.body(json!({"step": step}).to_string())?).await?;
+        ensure!(response.status.is_success(), "{response:?}");
+        Ok(serde_json::from_str(&response.body)?)
+    };
+    let order = write("POST", "/orders", 0).await?;
+    let id = order["id"].as_str().context("the order has no id")?;
+    for step in 1..20 {
+        write("PATCH", &format!("/orders/{id}"), step).await?;
+    }
+    let expected: Vec<_> = (0..20).map(|step| json!([id, step])).collect();
+    eventually_intact(WAIT_MAX, "all events have arrived", async || {
+        let events = ledger.report().await?.events;
+        let seen: Vec<_> = events
+            .iter()
+            .map(|it| json!([it["key"], it["data"]["step"]]))
+            .collect();
+        ensure!(seen == expected, "{events:?}");
+        Ok(())
+    })
+    .await
+}
+
+async fn a_dead_letter_is_counted_shown_and_requeued(
+    namespace: &TestNamespace,
+    ledger: &JobLedger,
+) -> Result<()> {
+    let queue = async |arguments: &[&str]| namespace.orlop_queue(arguments).await;
+    // The topic allows three attempts.
+    ledger.post("/publish?queue=jobs&failures=3").await?;
+    eventually_intact(WAIT_MAX, "the status counts the dead letter", async || {
+        let status = namespace.api::<BrokerTier>().get("app-mq").await?.status;
+        let counts = json!(status.context("no status")?.dead_letters);
+        ensure!(
+            counts == json!([{"queue": "jobs", "messages": 1}]),
+            "{counts}"
+        );
+        Ok(())
+    })
+    .await?;
+    let shown = queue(&["peek", "jobs.dead"]).await?;
+    let letter = &shown["items"][0];
+    ensure!(
+        letter["attempts"] == 3 && letter["reason"] == "attempts",
+        "{shown}"
+    );
+    let moved = queue(&["requeue", "jobs"]).await?;
+    ensure!(moved["moved"] == 1, "{moved}");
+    ledger.nothing_is_lost().await?;
+    eventually(WAIT_MAX, "both topics are listed as empty", async || {
+        let listed = queue(&["list"]).await?;
+        let items = listed["items"].as_array().into_iter().flatten();
+        let counts: Value = items.map(|it| json!([it["queue"], it["ready"]])).collect();
+        ensure!(counts == json!([["jobs", 0], ["jobs.dead", 0]]), "{listed}");
+        Ok(())
+    })
+    .await
+}

@@ -1,0 +1,163 @@
+//! The topics of a Kafka, through the agent of its broker.
+
+use anyhow::{Context as _, bail};
+use http::{
+    Request,
+    header::{AUTHORIZATION, CONTENT_TYPE},
+};
+use orlop_contract::{
+    kafka::{AGENT_PORT, Purpose, State, StateRequest, Visit, Visited},
+    queue::dead,
+    worker::BrokerError,
+};
+use serde::{Serialize, de::DeserializeOwned};
+
+use super::{broker::Broker, management::ExistingQueue, message::View};
+use crate::{Failure, args::Messages, cluster::Cluster, forward, object::AnyObject};
+
+/// The declared topics and those of their dead letters. The waiting jobs of a topic are the largest lag
+/// of the pools that read it.
+pub(super) async fn topics(
+    broker: &Broker,
+    cluster: &Cluster,
+) -> anyhow::Result<Vec<ExistingQueue>> {
+    let pools = cluster.labelled("WorkerPool", "").await?;
+    let readers = pools.iter().filter_map(|it| {
+        let AnyObject::WorkerPool(pool) = &it.object else {
+            return None;
+        };
+        let source = pool
+            .spec
+            .source
+            .kafka
+            .as_ref()
+            .filter(|it| it.broker == broker.name)?;
+        Some((
+            &source.topic,
+            source.group.clone().or(pool.metadata.name.clone()),
+        ))
+    });
+    let names = broker.queues.iter().flat_map(|it| [it.clone(), dead(it)]);
+    let all = state(broker, names.collect(), None, cluster).await?;
+    let mut topics = Vec::new();
+    for (name, topic) in all.topics {
+        let mut ready = topic.records.filter(|_| !broker.queues.contains(&name));
+        for (_, group) in readers.clone().filter(|(topic, _)| **topic == name) {
+            let of_group = state(broker, vec![name.clone()], group, cluster).await?;
+            ready = ready.max(of_group.topics.get(&name).and_then(|it| it.lag));
+        }
+        topics.push(ExistingQueue {
+            name,
+            ready,
+            unacknowledged: None,
+        });
+    }
+    Ok(topics)
+}
+
+/// Number of records that a topic keeps.
+pub(super) async fn records(
+    broker: &Broker,
+    topic: &str,
+    cluster: &Cluster,
+) -> anyhow::Result<u32> {
+    let state = state(broker, vec![topic.to_owned()], None, cluster).await?;
+    let found = state
+        .topics
+        .get(topic)
+        .with_context(|| format!("there is no topic '{topic}'"))?;
+    let records = found
+        .records
+        .context("Kafka cannot count the records at the moment")?;
+    Ok(u32::try_from(records).unwrap_or(u32::MAX))
+}
+
+/// The oldest records that match the filter.
+pub(super) async fn peek(
+    broker: &Broker,
+    (topic, messages): (&str, &Messages),
+    limit: u32,
+    cluster: &Cluster,
+) -> anyhow::Result<Vec<View>> {
+    let filter = messages.filter.clone().unwrap_or_default();
+    let visit = Visit {
+        topic: topic.to_owned(),
+        purpose: Purpose::Peek { filter },
+        limit,
+    };
+    let visited: Visited = call(broker, Visit::PATH, &visit, cluster).await?;
+    let views = visited.records.into_iter().map(View::try_from);
+    Ok(views.collect::<Result<_, _>>()?)
+}
+
+/// Requeues or deletes the oldest records, at most those that exist at the beginning. Returns their number.
+pub(super) async fn remove(
+    broker: &Broker,
+    (topic, messages): (&str, &Messages),
+    (purpose, limit): (Purpose, u32),
+    cluster: &Cluster,
+) -> Result<u32, Failure> {
+    if messages.filter.is_some() {
+        let message = "`--filter` cannot be used here, because Kafka removes only the oldest records of a topic: use `--limit`";
+        return Err(Failure::Unfit(message.to_owned()));
+    }
+    let total = records(broker, topic, cluster).await?.min(limit);
+    let mut removed = 0;
+    while removed < total {
+        let visit = Visit {
+            topic: topic.to_owned(),
+            purpose: purpose.clone(),
+            limit: total - removed,
+        };
+        let visited = call::<Visited>(broker, Visit::PATH, &visit, cluster).await;
+        match visited
+            .with_context(|| format!("stopped after {removed} messages"))?
+            .count
+        {
+            0 => break,
+            count => removed += count,
+        }
+    }
+    Ok(removed)
+}
+
+async fn state(
+    broker: &Broker,
+    topics: Vec<String>,
+    group: Option<String>,
+    cluster: &Cluster,
+) -> anyhow::Result<State> {
+    call(
+        broker,
+        StateRequest::PATH,
+        &StateRequest { topics, group },
+        cluster,
+    )
+    .await
+}
+
+async fn call<T: DeserializeOwned>(
+    broker: &Broker,
+    path: &str,
+    body: &impl Serialize,
+    cluster: &Cluster,
+) -> anyhow::Result<T> {
+    let request = Request::post(path)
+        .header(
+            AUTHORIZATION,
+            format!("Bearer {}", broker.password(cluster).await?),
+        )
+        .header(CONTENT_TYPE, "application/json");
+    let (body, stream) = (
+        serde_json::to_vec(body)?,
+        broker.forward(AGENT_PORT, cluster).await?,
+    );
+    let (status, answer) = forward::exchange("ask Kafka", request, body.into(), stream).await?;
+    if status.is_success() {
+        return Ok(serde_json::from_slice(&answer)?);
+    }
+    match serde_json::from_slice::<BrokerError>(&answer) {
+        Ok(error) => bail!("failed to ask Kafka: {}", error.message),
+        Err(_) => bail!("failed to ask Kafka: its agent answered {status}"),
+    }
+}

@@ -1,0 +1,64 @@
+//! The queue or topic of each WorkerPool, from the polls of the scaler.
+//!
+//! Prometheus cannot read Kafka or an external broker. Only the leader polls, so only it has these metrics.
+
+use std::{fmt, sync::Arc};
+
+use orlop_crds::WorkerPool;
+use orlop_plan::{Kind, Snapshot, Snapshots};
+use prometheus_client::{collector::Collector, encoding::DescriptorEncoder, metrics::MetricType};
+
+use super::{family, labels_of};
+use crate::{informers::Informers, key::ObjectKey, protocols::Pollers};
+
+#[derive(Debug)]
+pub(crate) struct PoolGauges {
+    pub(crate) informers: Arc<Informers>,
+    pub(crate) pollers: Arc<Pollers>,
+}
+
+impl Collector for PoolGauges {
+    fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> fmt::Result {
+        let (mut waiting, mut finished) = (Vec::new(), Vec::new());
+        for pool in self.informers.store::<WorkerPool>().all() {
+            let reader = (Kind::WorkerPool, ObjectKey::of(&pool.metadata));
+            let queue = pool.spec.source.queue();
+            if let Some((count, total)) = counts(&self.pollers.last(&reader), queue) {
+                let labels = labels_of(&*pool, [("queue", queue.to_owned())]);
+                waiting.push((labels.clone(), i64::try_from(count).unwrap_or(i64::MAX)));
+                finished.push((labels, total));
+            }
+        }
+        let help = "Jobs that wait in the queue, or the lag of the consumer group";
+        family(&mut encoder, "orlop_pool_waiting_jobs", help, waiting)?;
+        let (name, help) = ("orlop_pool_finished_jobs", "Acknowledged or committed jobs");
+        let mut family = encoder.encode_descriptor(name, help, None, MetricType::Counter)?;
+        for (labels, total) in finished {
+            let mut metric = family.encode_family(&labels)?;
+            metric.encode_counter::<Vec<(&str, &str)>, _, u64>(&total, None)?;
+        }
+        Ok(())
+    }
+}
+
+/// The numbers of waiting and of finished jobs. `None` if the last poll has not found them.
+fn counts(snapshots: &Snapshots, queue: &str) -> Option<(u64, u64)> {
+    if let Some(reading) = current(snapshots.kafka.as_ref()) {
+        let topic = reading.state.topics.get(queue)?;
+        return topic.lag.zip(topic.finished);
+    }
+    let statistics = current(snapshots.rabbitmq.as_ref())?
+        .queues
+        .get(queue)?
+        .statistics;
+    // RabbitMQ reports a total once it is above zero.
+    Some((
+        statistics.ready?,
+        statistics.acknowledged_total.unwrap_or(0),
+    ))
+}
+
+fn current<T>(snapshot: Option<&Snapshot<T>>) -> Option<&T> {
+    let answer = snapshot.filter(|it| it.failure.is_none())?.answer.as_ref();
+    answer.map(|answer| &answer.value)
+}

@@ -1,0 +1,268 @@
+//! Kafka as the engine of a broker.
+
+mod agent;
+mod binding;
+mod build;
+pub(crate) mod protocol;
+
+use std::collections::BTreeMap;
+
+use orlop_contract::{
+    kafka::{Declare, State, StateRequest, TOKEN_KEY},
+    queue,
+};
+use orlop_crds::{BindingReference, BrokerTierStatus, Reason, RootCause, broker_tier::Replication};
+use serde_json::json;
+
+pub(crate) use self::binding::variables;
+use super::{
+    auth_name,
+    counts::Counts,
+    external::{self, Entries},
+    nodes::Nodes,
+    status::Pass,
+    validate::{Hosting, ValidatedBroker},
+};
+use crate::{
+    Action, KafkaReading, KafkaSource, KafkaTask, Kind, Object, Observed, Password, Readiness,
+    Report, Writes,
+    engine::diff::fingerprint,
+    kinds::{
+        service,
+        tier::{self, Credential, Credentials, credentials::text},
+    },
+};
+
+/// Start of the endpoint in the status.
+pub(super) const SCHEME: &str = "kafka://";
+
+/// An external Kafka needs only the first one.
+const CREDENTIALS: [Credential; 3] = [
+    Credential {
+        key: TOKEN_KEY,
+        published: None,
+    },
+    Credential {
+        key: build::NODE_PASSWORD,
+        published: None,
+    },
+    Credential {
+        key: build::PASSWORD,
+        published: Some("password"),
+    },
+];
+
+/// The validated part of the spec that only Kafka has.
+#[derive(Clone, Debug)]
+pub(super) struct DeclaredKafka {
+    /// Each declared topic, and the topic for its dead letters.
+    pub(super) topics: Vec<Declare>,
+    pub(super) agent_image: String,
+}
+
+pub(super) fn plan(pass: Pass<'_>, kafka: &DeclaredKafka) -> Report<BrokerTierStatus> {
+    let (broker, observed) = (pass.broker, pass.observed);
+    let needed = broker.nodes().map_or(&CREDENTIALS[..1], |_| &CREDENTIALS);
+    let credentials = &Credentials::of(&broker.tier, needed, observed);
+    let sets = |nodes: &Nodes| build::stateful_sets(nodes, credentials, observed);
+    let nodes = broker.nodes().map(|it| it.keep_rendering(observed, sets));
+    let (nodes, entries) = (nodes.as_ref(), entries(pass, credentials));
+    let snapshot = observed.snapshots.kafka.as_ref();
+    let state = snapshot.and_then(|it| Some(&it.recent(pass.now)?.state));
+    let replication = nodes.filter(|nodes| nodes.wanted > 1).map(|nodes| {
+        let is_complete = |KafkaReading { state, .. }: &KafkaReading| {
+            state.nodes == u32::from(nodes.wanted) && state.under_replicated == 0
+        };
+        pass.replication(nodes, nodes.wanted, snapshot, is_complete)
+    });
+    let mut writes = writes(
+        pass,
+        kafka,
+        (nodes, replication),
+        credentials,
+        entries.as_ref().ok(),
+    );
+    // The recorded replication is not enough to stop a node, because it may be old.
+    let may_stop_one = snapshot.is_some() && replication == Some(Replication::Complete);
+    let is_restarting = nodes.is_some_and(|it| it.restart_one(&mut writes, may_stop_one, observed));
+
+    let counted = state.and_then(|state| count(pass, kafka, state));
+    let (counts, count_at) = Counts::recorded(pass.recorded).next(counted, pass.now);
+    let failure = entries.as_ref().err().cloned();
+    let failure = failure.or_else(|| pass.pod_cause(nodes, nodes.map_or(0, |it| it.wanted)));
+    let restarting = || pass.cause(Reason::Starting, "nodes are being replaced");
+    let readiness = match failure.or_else(|| is_restarting.then(restarting)) {
+        Some(failure) => Some(failure.into()),
+        None => readiness(pass, kafka, replication, &counts),
+    };
+    let status = BrokerTierStatus {
+        endpoint: entries.ok().and_then(|mut entries| entries.remove("uri")),
+        replication,
+        ..pass.status(nodes, state.map(|state| existing(kafka, state)), counts)
+    };
+    // A new topic gets a replica on each node that runs, and no further one later.
+    let state = state.filter(|state| nodes.is_none_or(|it| state.nodes == u32::from(it.wanted)));
+    let source = source(broker, kafka, observed);
+    let task = |declare: &Declare| {
+        let (source, declare) = (source.clone()?, declare.clone());
+        Some(Action::Kafka(Box::new(KafkaTask { source, declare })))
+    };
+    let changed = state.into_iter().flat_map(|state| differing(kafka, state));
+    let report = Report {
+        wake_at: count_at,
+        actions: changed.filter_map(task).collect(),
+        ..Report::new(status, readiness, writes)
+    };
+    pass.finish(report, snapshot.is_some_and(|it| it.failure.is_some()))
+}
+
+/// Entries of the binding.
+fn entries(pass: Pass<'_>, credentials: &Credentials) -> Result<Entries, RootCause> {
+    match &pass.broker.hosting {
+        Hosting::Own(nodes) => binding::complete(build::entries(nodes, credentials))
+            .map_err(|problem| pass.cause(Reason::InvalidSpec, format!("the binding {problem}"))),
+        Hosting::External { secret } => {
+            external::entries(pass, secret, binding::KEYS, binding::complete)
+        }
+    }
+}
+
+fn writes(
+    pass: Pass<'_>,
+    kafka: &DeclaredKafka,
+    (nodes, replication): (Option<&Nodes>, Option<Replication>),
+    credentials: &Credentials,
+    entries: Option<&Entries>,
+) -> Writes {
+    let (tier, observed) = (&pass.broker.tier, pass.observed);
+    let Some(entries) = entries else {
+        // An incomplete Secret deletes nothing.
+        let all = observed.children.iter().map(Object::name);
+        return Writes::new(Vec::new(), all, pass.recorded, observed);
+    };
+    let mut objects = vec![
+        credentials.auth(tier, BTreeMap::new()).into(),
+        tier::binding(tier, entries.clone()).into(),
+    ];
+    if let Some(nodes) = nodes {
+        objects.extend(build::objects(nodes, credentials, observed));
+        objects.extend(replication.map(|it| nodes.budget(nodes.wanted, build::ROLE, it).into()));
+    }
+    // With the random token, the fingerprint does not reveal a weak password.
+    let config = fingerprint(&json!([entries, credentials.get(TOKEN_KEY)]));
+    objects.extend(agent::objects(pass.broker, &kafka.agent_image, config));
+    Writes::new(objects, [], pass.recorded, observed)
+}
+
+/// The readiness of a broker whose pods are ready. `None` after a restart of the operator, until the
+/// agent was polled.
+fn readiness(
+    pass: Pass<'_>,
+    kafka: &DeclaredKafka,
+    replication: Option<Replication>,
+    counts: &Counts,
+) -> Option<Readiness> {
+    let agent = pass
+        .observed
+        .deployment(&agent::name(&pass.broker.tier.name));
+    if agent
+        .and_then(|it| it.status.as_ref()?.ready_replicas)
+        .unwrap_or(0)
+        == 0
+    {
+        return Some(pass.cause(Reason::Starting, "the agent is starting").into());
+    }
+    let snapshot = pass.observed.snapshots.kafka.as_ref()?;
+    let Some(KafkaReading { state, .. }) = snapshot.recent(pass.now) else {
+        return Some(pass.failed_poll("Kafka", snapshot.failure.as_ref()?).into());
+    };
+    if replication == Some(Replication::Incomplete) {
+        let detail = "a node does not answer, or still copies records";
+        return Some(pass.cause(Reason::Degraded, detail).into());
+    }
+    let partitions = |topic: &Declare| state.topics.get(&topic.topic).map_or(0, |it| it.partitions);
+    if kafka.topics.iter().any(|it| partitions(it) < it.partitions) {
+        return Some(pass.declaring("topics").into());
+    }
+    let declared = kafka.topics.iter().filter(|it| !it.is_for_dead_letters);
+    let larger = declared
+        .clone()
+        .find(|it| partitions(it) > it.partitions)
+        .map(|it| {
+            let (name, count) = (&it.topic, partitions(it));
+            format!("; partitions cannot be removed, so '{name}' keeps {count}")
+        });
+    let declared = format!(
+        "topics declared: {}{}",
+        declared.count(),
+        larger.unwrap_or_default()
+    );
+    Some(pass.available(&declared, counts))
+}
+
+/// The topics that are missing, or have too few partitions or another retention.
+fn differing<'a>(kafka: &'a DeclaredKafka, state: &'a State) -> impl Iterator<Item = &'a Declare> {
+    kafka.topics.iter().filter(|declared| {
+        state.topics.get(&declared.topic).is_none_or(|topic| {
+            let retention = topic.retention_millis;
+            topic.partitions < declared.partitions
+                || retention.is_some_and(|it| it != declared.retention_millis)
+        })
+    })
+}
+
+/// The declared topics that exist with the topic for their dead letters.
+fn existing(kafka: &DeclaredKafka, state: &State) -> Vec<String> {
+    let declared = kafka.topics.iter().filter(|it| !it.is_for_dead_letters);
+    let exists = |name: &str| state.topics.contains_key(name);
+    let names = declared.map(|it| it.topic.clone());
+    names
+        .filter(|it| exists(it) && exists(&queue::dead(it)))
+        .collect()
+}
+
+/// The dead letters. `None` if a number is unknown.
+fn count(pass: Pass<'_>, kafka: &DeclaredKafka, state: &State) -> Option<Counts> {
+    let declared = kafka.topics.iter().filter(|it| !it.is_for_dead_letters);
+    let dead_letters = declared.map(|it| {
+        let records = state.topics.get(&queue::dead(&it.topic))?.records?;
+        Some((it.topic.as_str(), records))
+    });
+    let dead_letters = dead_letters.collect::<Option<_>>()?;
+    Some(Counts::new(dead_letters, BTreeMap::new(), pass.now))
+}
+
+/// `None` until the token is stored: before that, each pass generates another one.
+pub(super) fn source(
+    broker: &ValidatedBroker,
+    kafka: &DeclaredKafka,
+    observed: &Observed,
+) -> Option<KafkaSource> {
+    let (tier, topics) = (&broker.tier, kafka.topics.iter());
+    observed.get(Kind::Secret, &BindingReference::of(&tier.name).name)?;
+    let request = StateRequest {
+        topics: topics.map(|it| it.topic.clone()).collect(),
+        group: None,
+    };
+    source_of(
+        &tier.name,
+        (&tier.namespace, &broker.cluster_domain),
+        request,
+        observed,
+    )
+}
+
+/// The source for a question to the agent of a broker.
+pub(crate) fn source_of(
+    broker: &str,
+    (namespace, cluster_domain): (&str, &str),
+    request: StateRequest,
+    observed: &Observed,
+) -> Option<KafkaSource> {
+    let token = text(observed.secret(&auth_name(broker))?, TOKEN_KEY)?;
+    Some(KafkaSource {
+        host: service::host(&agent::name(broker), namespace, cluster_domain),
+        token: Password::new(token),
+        request,
+    })
+}

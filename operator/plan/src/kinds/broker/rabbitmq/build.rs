@@ -1,0 +1,251 @@
+//! Builds the Kubernetes objects of a RabbitMQ that Orlop runs.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::{
+    ByteString,
+    api::{
+        apps::v1::StatefulSet,
+        batch::v1::Job,
+        core::v1::{ConfigMap, EmptyDirVolumeSource, EnvVar, Secret, Volume},
+    },
+};
+use orlop_contract::queue::{AMQP_PORT, APP_USER, MANAGEMENT_PORT, PROMETHEUS_PORT, VHOST};
+use orlop_crds::Duration;
+
+use super::{
+    config::{self, ADVANCED, CONF, CONFIG_PATH, DEFINITIONS, DEFINITIONS_PATH, PLUGINS},
+    reading::User,
+};
+use crate::{
+    Object, Observed,
+    kinds::{
+        broker::nodes::Nodes,
+        tier::{self, Credential, Credentials, DataNodes, Mounted},
+    },
+    kube::{
+        labels,
+        pods::{from_field, from_secret, variable},
+    },
+    program::job,
+};
+
+const COOKIE: &str = "erlang-cookie";
+pub(super) const ADMIN_PASSWORD: &str = "admin-password";
+const PASSWORD: &str = "password";
+
+const CREDENTIALS: [Credential; 3] = [
+    Credential {
+        key: COOKIE,
+        published: None,
+    },
+    Credential {
+        key: ADMIN_PASSWORD,
+        published: None,
+    },
+    Credential {
+        key: PASSWORD,
+        published: Some("password"),
+    },
+];
+
+/// Names and port numbers.
+const PORTS: [(&str, u16); 3] = [
+    ("amqp", AMQP_PORT),
+    ("management", MANAGEMENT_PORT),
+    ("prometheus", PROMETHEUS_PORT),
+];
+
+/// Mount path of the volume. The official image expects it there too.
+const DATA_PATH: &str = "/var/lib/rabbitmq";
+
+/// The commands that remove a node take seconds. They hang if a node has no majority.
+const REMOVAL_TIMEOUT: Duration = Duration::from_secs(180);
+
+/// Stops the node `$0`, which then takes no further queue, and lets it leave with the vote of all members.
+/// `reset` also deletes its data, so that its volume can join again later. The node must run, because one
+/// of two nodes is no majority.
+const REMOVAL: &str = r#"rabbitmqctl --node "$0" stop_app && rabbitmqctl --node "$0" reset"#;
+
+pub(super) struct Builder<'a> {
+    pub(super) nodes: &'a Nodes,
+    pub(super) credentials: &'a Credentials,
+    pub(super) observed: &'a Observed,
+}
+
+pub(super) fn credentials(nodes: &Nodes, observed: &Observed) -> Credentials {
+    Credentials::of(&nodes.tier, &CREDENTIALS, observed)
+}
+
+pub(super) fn users(credentials: &Credentials) -> BTreeMap<String, User> {
+    config::users(credentials.get(ADMIN_PASSWORD), credentials.get(PASSWORD))
+}
+
+/// DNS name of the Service for clients.
+pub(super) fn host(nodes: &Nodes) -> String {
+    nodes.tier.host(&nodes.tier.name, &nodes.cluster_domain)
+}
+
+impl Builder<'_> {
+    /// The objects for this number of nodes, in the order in which they are applied. Referenced objects
+    /// come first.
+    pub(super) fn objects(&self, members: u8) -> Vec<Object> {
+        let tier = &self.nodes.tier;
+        let files = config::files(&self.nodes.with_reached_disk(self.observed), members);
+        let config_map = |index| ConfigMap {
+            metadata: tier.metadata(self.config_name(index)),
+            data: Some(files.clone()),
+            ..ConfigMap::default()
+        };
+        let mut objects = vec![
+            self.credentials.auth(tier, BTreeMap::new()).into(),
+            self.definitions().into(),
+            self.binding().into(),
+        ];
+        objects.extend((0..members.min(2)).map(|index| config_map(index).into()));
+        objects.push(tier::headless(tier, None, &PORTS).into());
+        objects.push(tier::service(tier, tier.name.clone(), None, &PORTS).into());
+        objects.extend(self.stateful_sets(members).into_iter().map(Object::from));
+        objects
+    }
+
+    /// Further nodes have a ConfigMap of their own, of which every version names their peers. With an
+    /// outdated version of the first node's ConfigMap they would start a second cluster.
+    fn config_name(&self, index: u8) -> String {
+        let part = if index == 0 {
+            "config"
+        } else {
+            "cluster-config"
+        };
+        self.nodes.tier.object_name(part)
+    }
+
+    /// The file with users and permissions. It has a Secret of its own, because the Secret with the
+    /// credentials is immutable.
+    fn definitions(&self) -> Secret {
+        let (tier, text) = (
+            &self.nodes.tier,
+            config::definitions(&users(self.credentials)),
+        );
+        Secret {
+            metadata: tier.metadata(tier.object_name("definitions")),
+            type_: Some("Opaque".to_owned()),
+            data: Some(BTreeMap::from([(
+                DEFINITIONS.to_owned(),
+                ByteString(text.to_string().into_bytes()),
+            )])),
+            ..Secret::default()
+        }
+    }
+
+    fn binding(&self) -> Secret {
+        let (host, password) = (host(self.nodes), self.credentials.get(PASSWORD));
+        let entries = [
+            ("type", "rabbitmq".to_owned()),
+            ("provider", "orlop".to_owned()),
+            (
+                "uri",
+                format!("amqp://{APP_USER}:{password}@{host}:{AMQP_PORT}/{VHOST}"),
+            ),
+            ("host", host),
+            ("port", AMQP_PORT.to_string()),
+            ("virtual-host", VHOST.to_owned()),
+            ("username", APP_USER.to_owned()),
+            ("password", password.to_owned()),
+        ];
+        tier::binding(&self.nodes.tier, entries.into())
+    }
+
+    pub(super) fn stateful_sets(&self, members: u8) -> Vec<StatefulSet> {
+        let nodes = (0..members).map(|index| self.node(index));
+        nodes.map(|it| it.stateful_set(&self.nodes.tier)).collect()
+    }
+
+    fn node(&self, index: u8) -> DataNodes<'_> {
+        let definitions = self.nodes.tier.object_name("definitions");
+        DataNodes {
+            env: env(self.nodes),
+            data_path: DATA_PATH,
+            mounted: vec![
+                Mounted::config_map(self.config_name(index), CONFIG_PATH),
+                Mounted::secret(definitions, DEFINITIONS_PATH),
+            ],
+            config: self.credentials.fingerprint(),
+            ..self.nodes.base(index, &PORTS, None, self.observed)
+        }
+    }
+
+    /// The Job that removes a node from the cluster. The management interface has no call for it.
+    pub(super) fn removal(&self, index: u8) -> Job {
+        let (nodes, tier) = (self.nodes, &self.nodes.tier);
+        let node = format!("rabbit@{}", nodes.host(index));
+        // The images of released versions have no `rabbitmqctl`.
+        let is_older = nodes.existing_image.as_ref() == Some(&nodes.image);
+        let pod = DataNodes {
+            image: if is_older {
+                &nodes.default_image
+            } else {
+                &nodes.image
+            }
+            .clone(),
+            command: Some(["sh", "-c", REMOVAL, &node].map(str::to_owned).into()),
+            ports: Vec::new(),
+            startup: None,
+            readiness: None,
+            ..self.node(0)
+        };
+        let empty = Volume {
+            empty_dir: Some(EmptyDirVolumeSource::default()),
+            ..Volume::default()
+        };
+        let mut template = pod.pod(tier, empty);
+        // The Services and the disruption budget must not take this pod for a node.
+        let pod_labels = template
+            .metadata
+            .get_or_insert_default()
+            .labels
+            .get_or_insert_default();
+        pod_labels.retain(|key, _| {
+            ![labels::OWNER, labels::OWNER_KIND, labels::OWNER_NAME].contains(&key.as_str())
+        });
+        Job {
+            metadata: tier.metadata(format!("{}-leave", nodes.set_name(index))),
+            spec: Some(job::spec(template, 3, REMOVAL_TIMEOUT)),
+            status: None,
+        }
+    }
+}
+
+fn env(nodes: &Nodes) -> Vec<EnvVar> {
+    let tier = &nodes.tier;
+    let domain = tier.host(&tier.object_name("nodes"), &nodes.cluster_domain);
+    vec![
+        from_field("POD_NAME", "metadata.name"),
+        // The directory of the data contains this name, so it must not depend on the pod's address.
+        variable("RABBITMQ_NODENAME", format!("rabbit@$(POD_NAME).{domain}")),
+        variable("RABBITMQ_USE_LONGNAME", "true"),
+        from_secret(
+            "RABBITMQ_ERLANG_COOKIE",
+            &tier.object_name("auth"),
+            COOKIE,
+            true,
+        ),
+        variable("RABBITMQ_CONFIG_FILE", format!("{CONFIG_PATH}/{CONF}")),
+        variable(
+            "RABBITMQ_ADVANCED_CONFIG_FILE",
+            format!("{CONFIG_PATH}/{ADVANCED}"),
+        ),
+        variable(
+            "RABBITMQ_ENABLED_PLUGINS_FILE",
+            format!("{CONFIG_PATH}/{PLUGINS}"),
+        ),
+        variable("RABBITMQ_MNESIA_BASE", format!("{DATA_PATH}/mnesia")),
+        variable("RABBITMQ_LOG_BASE", "/tmp/log"),
+        // A value that the image sets would take precedence over the configuration file.
+        variable("RABBITMQ_LOGS", String::new()),
+        // Erlang refuses a cookie file that its group can read. On the volume the group can.
+        variable("HOME", "/tmp"),
+        // The log contains the cause of a crash. A dump could fill the volume.
+        variable("ERL_CRASH_DUMP_SECONDS", "0"),
+    ]
+}

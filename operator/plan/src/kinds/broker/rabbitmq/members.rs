@@ -1,0 +1,203 @@
+//! How a RabbitMQ cluster grows and shrinks, one node at a time.
+//!
+//! The status records how many nodes exist, and whether the last one is being removed. A pass either
+//! changes that record or acts on it.
+//!
+//! **Growth.** A node is added while all others are in sync. Two empty nodes never start together, because
+//! they could form a second cluster. When all nodes exist, every quorum queue gets a member on each.
+//!
+//! **Removal.** It begins while all nodes are in sync and every queue has members on the nodes that stay.
+//! The queues give up their members on the node, a Job lets the node leave, and then its pod is deleted.
+
+use orlop_crds::broker_tier::RabbitMq;
+
+use super::{
+    action::{Action, Member},
+    reading::{BrokerReading, Cluster, Placement},
+};
+use crate::kinds::{
+    broker::{nodes::Nodes, status::Pass},
+    tier::Volumes,
+};
+
+/// Most changes of members in one pass. Each takes a moment, and a broker may have a thousand queues.
+const CHANGES_MAX: usize = 32;
+/// Older versions can run with a metadata store that does not recover from a network partition.
+const VERSION_MIN: [u32; 2] = [4, 3];
+
+/// The record in the status.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Members {
+    /// Number of nodes that exist.
+    pub(super) count: u8,
+    /// Whether the last of them is being removed.
+    pub(super) is_removing: bool,
+}
+
+/// What a pass does about the members.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Step {
+    /// The cluster is as declared, as far as it is known.
+    None,
+    /// A change is due, but not all nodes are in sync.
+    Wait,
+    /// A change cannot be made. The texts are the cause and the fix.
+    Blocked(String, &'static str),
+    Record(Members),
+    ChangeQueues(Vec<Action>),
+    /// The last node has no queues, and leaves the cluster.
+    Leave,
+    /// The last node has left, and its pod is deleted.
+    Delete,
+}
+
+impl Members {
+    /// The record, or in the first pass the nodes that a deleted broker has left. They must all start,
+    /// because a node with data waits for a majority of the nodes that it knows.
+    pub(super) fn of(pass: Pass<'_>, nodes: &Nodes) -> Self {
+        let is_left = |index: &u8| {
+            let claim = Volumes::claim_of(&nodes.pod_name(*index));
+            let set = pass.observed.stateful_set(&nodes.set_name(*index));
+            set.is_some() || pass.observed.claim(&claim.name).is_some()
+        };
+        let left = || (0..RabbitMq::NODES_MAX).rfind(is_left).unwrap_or(0) + 1;
+        let count = nodes.recorded_members.unwrap_or_else(left);
+        Self {
+            count,
+            is_removing: count > 1 && pass.recorded.is_some_and(|it| it.is_removing_member),
+        }
+    }
+
+    /// Number of nodes without the one that is being removed.
+    pub(super) fn staying(self) -> u8 {
+        self.count - u8::from(self.is_removing)
+    }
+
+    /// Whether the nodes that stay run and have nearly all messages of their queues.
+    pub(super) fn are_in_sync(self, nodes: &Nodes, reading: &BrokerReading) -> bool {
+        let mut hosts = (0..self.staying()).map(|index| nodes.host(index));
+        let has_all = |it: &Cluster| hosts.all(|host| it.in_sync.contains(&host));
+        self.count == 1 || reading.cluster.as_ref().is_some_and(has_all)
+    }
+
+    /// Whether each queue survives the stop of any one node.
+    pub(super) fn are_complete(self, nodes: &Nodes, reading: &BrokerReading) -> bool {
+        let mut placements = reading.cluster.iter().flat_map(|it| &it.placements);
+        !self.is_removing
+            && self.count >= 3
+            && self.are_in_sync(nodes, reading)
+            && placements.all(|it| !it.is_quorum || it.nodes.len() >= 3)
+    }
+
+    /// `reading` is a recent answer from a time at which the staying nodes were ready.
+    pub(super) fn step(
+        self,
+        pass: Pass<'_>,
+        nodes: &Nodes,
+        reading: Option<&BrokerReading>,
+    ) -> Step {
+        let reading = reading.filter(|reading| self.are_in_sync(nodes, reading));
+        let Some(reading) = reading else {
+            let is_due = self.is_removing || self.count != nodes.wanted;
+            return if is_due { Step::Wait } else { Step::None };
+        };
+        if self.count < nodes.wanted && !self.is_removing {
+            return self.grow(reading);
+        }
+        let Some(cluster) = &reading.cluster else {
+            return Step::None;
+        };
+        let added = missing_members(cluster, nodes, self.staying().min(nodes.wanted));
+        if !added.is_empty() {
+            return Step::ChangeQueues(added);
+        }
+        if self.count == nodes.wanted && !self.is_removing {
+            return Step::None;
+        }
+        self.shrink(pass, nodes, cluster)
+    }
+
+    fn grow(self, reading: &BrokerReading) -> Step {
+        let version = reading
+            .version
+            .split('.')
+            .map_while(|part| part.parse::<u32>().ok());
+        if version.lt(VERSION_MIN) {
+            let cause = format!("RabbitMQ {} is too old for a cluster", reading.version);
+            return Step::Blocked(cause, "set an `image` with version 4.3 or newer");
+        }
+        Step::Record(Self {
+            count: self.count + 1,
+            is_removing: false,
+        })
+    }
+
+    fn shrink(self, pass: Pass<'_>, nodes: &Nodes, cluster: &Cluster) -> Step {
+        let last = self.count - 1;
+        let host = nodes.host(last);
+        if self.is_removing && !cluster.members.contains(&host) {
+            let has_pod = pass.observed.pod(&nodes.pod_name(last)).is_some();
+            let has_set = pass.observed.stateful_set(&nodes.set_name(last)).is_some();
+            let without = Self {
+                count: last,
+                is_removing: false,
+            };
+            return if has_pod || has_set {
+                Step::Delete
+            } else {
+                Step::Record(without)
+            };
+        }
+        let on_node = || {
+            cluster
+                .placements
+                .iter()
+                .filter(|it| it.nodes.contains(&host))
+        };
+        if let Some(only) = on_node().find(|it| !it.is_quorum && it.nodes.len() == 1) {
+            let cause = format!(
+                "queue '{}' is no quorum queue, and exists only on the node that would be removed",
+                only.queue
+            );
+            return Step::Blocked(
+                cause,
+                "empty and delete that queue, or keep the number of `nodes`",
+            );
+        }
+        if !self.is_removing {
+            return Step::Record(Self {
+                is_removing: true,
+                ..self
+            });
+        }
+        let removed = on_node().filter(|it| it.is_quorum).take(CHANGES_MAX);
+        let removed: Vec<_> = removed
+            .map(|it| Action::RemoveMember(member(it, &host)))
+            .collect();
+        if removed.is_empty() {
+            Step::Leave
+        } else {
+            Step::ChangeQueues(removed)
+        }
+    }
+}
+
+/// Commands that give the quorum queues members on the first `count` nodes. A queue accepts one change
+/// at a time.
+fn missing_members(cluster: &Cluster, nodes: &Nodes, count: u8) -> Vec<Action> {
+    let hosts: Vec<_> = (0..count).map(|index| nodes.host(index)).collect();
+    let queues = cluster.placements.iter().filter(|it| it.is_quorum);
+    let missing = queues.filter_map(|queue| {
+        let host = hosts.iter().find(|host| !queue.nodes.contains(*host))?;
+        Some(Action::AddMember(member(queue, host)))
+    });
+    missing.take(CHANGES_MAX).collect()
+}
+
+fn member(placement: &Placement, node: &str) -> Member {
+    Member {
+        vhost: placement.vhost.clone(),
+        queue: placement.queue.clone(),
+        node: node.to_owned(),
+    }
+}

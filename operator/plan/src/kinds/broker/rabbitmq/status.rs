@@ -1,0 +1,126 @@
+//! Whether a RabbitMQ is ready, and otherwise why not.
+
+use std::collections::BTreeSet;
+
+use orlop_crds::{Reason, RootCause};
+
+use super::{
+    members::{Members, Step},
+    reading::{Alarm, BrokerReading},
+    topology::TopologyDiff,
+};
+use crate::{
+    ReadFailure, Readiness,
+    kinds::broker::{auth_name, counts::Counts, nodes::Nodes, status::Pass},
+    program::job,
+};
+
+/// Most queue names in a message. Further names are counted.
+const NAMES_MAX: usize = 3;
+
+/// The readiness that follows from the broker's answer. `change` is a change of its nodes that is in
+/// progress. `None` after a restart of the operator, until the broker was polled.
+pub(super) fn of_answer(
+    pass: Pass<'_>,
+    answer: Option<(&BrokerReading, &TopologyDiff)>,
+    change: Option<RootCause>,
+    (declared, counts): (usize, &Counts),
+) -> Option<Readiness> {
+    let Some((reading, difference)) = answer else {
+        let snapshot = pass.observed.snapshots.rabbitmq.as_ref();
+        let failure = snapshot.and_then(|snapshot| snapshot.failure.as_ref());
+        return failure
+            .map(|it| failed_poll(pass, it))
+            .or(change)
+            .map(Readiness::from);
+    };
+    let full =
+        |what: &str| format!("the {what} is nearly full, and the broker accepts no messages");
+    let cause = if reading.alarms.contains(&Alarm::Disk) {
+        Some(pass.cause(Reason::DiskFull, full("volume")))
+    } else if reading.alarms.contains(&Alarm::Memory) {
+        Some(pass.cause(Reason::MemoryFull, full("memory")))
+    } else if let Some((queue, found)) = difference.conflicts.first_key_value() {
+        let message = format!("'{queue}' exists on the broker as {found}");
+        Some(pass.cause(Reason::NameTaken, message))
+    } else {
+        let declaring = difference.is_incomplete.then(|| pass.declaring("queues"));
+        declaring.or(change)
+    };
+    let declared = format!(
+        "queues declared: {declared}{}",
+        undeclared(&difference.undeclared)
+    );
+    Some(cause.map_or_else(|| pass.available(&declared, counts), Readiness::from))
+}
+
+fn failed_poll(pass: Pass<'_>, failure: &ReadFailure) -> RootCause {
+    let cause = pass.failed_poll("the management interface", failure);
+    if cause.reason != Reason::CredentialsRefused || pass.broker.nodes().is_none() {
+        return cause;
+    }
+    let secret = auth_name(&pass.broker.tier.name);
+    RootCause {
+        detail: format!(
+            "the broker refuses the operator's password, which is in Secret '{secret}'"
+        ),
+        fix: "delete the pod: the broker reads the password when it starts".to_owned(),
+        ..cause
+    }
+}
+
+/// The change of the members that is in progress.
+pub(super) fn of_members(
+    pass: Pass<'_>,
+    nodes: &Nodes,
+    members: Members,
+    step: &Step,
+) -> Option<RootCause> {
+    let detail = match step {
+        Step::None => return None,
+        Step::Blocked(detail, fix) => {
+            return Some(RootCause {
+                fix: (*fix).to_owned(),
+                ..pass.cause(Reason::ResizeBlocked, detail)
+            });
+        }
+        _ if members.is_removing || members.count > nodes.wanted => {
+            format!(
+                "the cluster shrinks to {}, one node at a time",
+                nodes.wanted
+            )
+        }
+        _ if members.count < nodes.wanted => {
+            format!("the cluster grows to {}, one node at a time", nodes.wanted)
+        }
+        _ => "the queues get members on all nodes".to_owned(),
+    };
+    let mut removals = pass.observed.jobs();
+    if let Some(Err(failure)) = removals.find_map(|it| job::result(it, pass.observed)) {
+        let detail = format!("the Job that removes a node {failure}");
+        return Some(RootCause {
+            fix: "read the log of the Job, then delete it to try again".to_owned(),
+            ..pass.cause(Reason::ResizeBlocked, detail)
+        });
+    }
+    Some(pass.cause(Reason::Progressing, detail))
+}
+
+fn undeclared(names: &BTreeSet<String>) -> String {
+    if names.is_empty() {
+        return String::new();
+    }
+    let quoted: Vec<String> = names
+        .iter()
+        .take(NAMES_MAX)
+        .map(|name| format!("'{name}'"))
+        .collect();
+    let more = match names.len().saturating_sub(NAMES_MAX) {
+        0 => String::new(),
+        more => format!(" and {more} more"),
+    };
+    format!(
+        "; no longer declared, and kept: {}{more}",
+        quoted.join(", ")
+    )
+}

@@ -1,0 +1,225 @@
+//! The pod of a worker: Orlop's worker runtime, or the user's own consumer.
+//!
+//! The configuration of the runtime is an annotation of the pod template and is mounted from there, so it
+//! belongs to the revision.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::{
+    api::core::v1::{Container, ContainerPort, EnvVar, PodSpec, PodTemplateSpec, VolumeMount},
+    apimachinery::pkg::apis::meta::v1::ObjectMeta,
+};
+use orlop_contract::{
+    HEALTH_PORT,
+    queue::{self, ATTEMPTS_MAX},
+    worker::{
+        CONFIG_PATH, GROUP_VARIABLE, Handler, HttpHandler, Millis, Retry, RetryQueue, WorkerConfig,
+    },
+};
+use orlop_crds::app_service::{ObjectReference, Use};
+
+use super::{
+    Declared, build,
+    source::Declaration,
+    validate::{self, Consumer, OwnConsumer, ValidatedPool},
+};
+use crate::{
+    kinds::{
+        broker::kafka,
+        service::{self, bindings},
+    },
+    kube::{labels, pods},
+    program::{self, Bindings, Program, non_empty, probes},
+    release::revision::Revision,
+};
+
+const CONFIG_VOLUME: &str = "config";
+const HEALTH_PORT_NAME: &str = "health";
+/// Name under which an own consumer gets the binding of its broker, as if `uses` had it.
+const BROKER: &str = "broker";
+
+/// # Errors
+/// None in practice: the configuration is made of maps with string keys.
+pub(super) fn template(
+    pool: &ValidatedPool,
+    declared: &Declared,
+    revision: &Revision,
+    queue: &Declaration,
+) -> Result<PodTemplateSpec, serde_json::Error> {
+    let mut labels = pool.identity.labels();
+    labels.insert(labels::REVISION.to_owned(), revision.to_string());
+    let (container, bindings, annotations) = match &pool.consumer {
+        Consumer::Runtime(handler) => {
+            let config = serde_json::to_string(&config(pool, handler, queue))?;
+            let annotations = [(labels::WORKER_CONFIG.to_owned(), config)].into();
+            (
+                runtime_container(pool),
+                runtime_bindings(pool, &labels),
+                Some(annotations),
+            )
+        }
+        Consumer::Own(own) => (own_container(pool, own), own_bindings(pool, own), None),
+    };
+    let program = Program {
+        owner: &pool.identity.name,
+        options: &pool.program,
+        extensions: pool.extensions.clone(),
+        copies: &declared.configuration.copies,
+        bindings,
+    };
+    let grace = i64::try_from(build::stop_secs(pool)).unwrap_or(i64::MAX);
+    let mut template = PodTemplateSpec {
+        metadata: Some(ObjectMeta {
+            labels: Some(labels),
+            annotations,
+            ..ObjectMeta::default()
+        }),
+        spec: Some(PodSpec {
+            termination_grace_period_seconds: Some(grace),
+            topology_spread_constraints: Some(pods::spread(&pool.identity.selector())),
+            ..program::pod(&program, container)
+        }),
+    };
+    declared.exclusive.guard(&mut template, pool.conflict());
+    Ok(template)
+}
+
+/// The container needs no pause before it stops, because no Service sends requests to a worker.
+fn container(pool: &ValidatedPool) -> Container {
+    Container {
+        name: pool.identity.component.clone(),
+        image: Some(pool.image.clone()),
+        resources: pool.resources.as_ref().and_then(pods::resources),
+        security_context: Some(pods::restricted_container()),
+        ..pods::container()
+    }
+}
+
+/// Variables with the address and the credentials of the pool's broker.
+fn of_broker(pool: &ValidatedPool) -> Vec<EnvVar> {
+    let Some(group) = &pool.group else {
+        return bindings::of_rabbitmq(&pool.broker);
+    };
+    let group = pods::variable(GROUP_VARIABLE, group);
+    [kafka::variables("KAFKA", &pool.broker), vec![group]].concat()
+}
+
+fn own_container(pool: &ValidatedPool, own: &OwnConsumer) -> Container {
+    let container = Container {
+        command: non_empty(own.command.clone()),
+        args: non_empty(own.args.clone()),
+        ..container(pool)
+    };
+    probes::probed_sidecar(container, &own.probes)
+}
+
+/// The usual variables, such as `AMQP_URL`, name the pool's broker also if `uses` has another one.
+fn own_bindings(pool: &ValidatedPool, own: &OwnConsumer) -> Bindings {
+    let reference = Some(ObjectReference {
+        name: pool.broker.clone(),
+    });
+    let broker = Use {
+        name: BROKER.to_owned(),
+        service: None,
+        database: None,
+        cache: None,
+        broker: reference.clone().filter(|_| pool.group.is_none()),
+        kafka: reference.filter(|_| pool.group.is_some()),
+        port: None,
+    };
+    let mut uses = own.uses.clone();
+    if uses.iter().all(|used| used.name != BROKER) {
+        uses.push(broker);
+    }
+    let of_uses = bindings::of_uses(&uses, &pool.identity.namespace, &pool.cluster_domain);
+    let mut env = of_broker(pool);
+    env.push(pods::variable("ORLOP_QUEUE", &pool.queue));
+    bindings::add_missing(&mut env, of_uses.env);
+    Bindings { env, ..of_uses }
+}
+
+fn runtime_bindings(pool: &ValidatedPool, pod_labels: &BTreeMap<String, String>) -> Bindings {
+    let (_, file) = pods::split_path(CONFIG_PATH);
+    Bindings {
+        env: [of_broker(pool), pods::log_origin(pod_labels)].concat(),
+        volumes: vec![pods::annotation_volume(
+            CONFIG_VOLUME,
+            labels::WORKER_CONFIG,
+            file,
+        )],
+        ..Bindings::default()
+    }
+}
+
+fn runtime_container(pool: &ValidatedPool) -> Container {
+    let mut security = pods::restricted_container();
+    security.read_only_root_filesystem = Some(true);
+    let (directory, _) = pods::split_path(CONFIG_PATH);
+    Container {
+        // The Kafka runtime has several roles.
+        args: pool.group.as_ref().map(|_| vec!["worker".to_owned()]),
+        ports: Some(vec![ContainerPort {
+            name: Some(HEALTH_PORT_NAME.to_owned()),
+            container_port: HEALTH_PORT.into(),
+            protocol: Some("TCP".to_owned()),
+            ..ContainerPort::default()
+        }]),
+        readiness_probe: Some(pods::http_probe("/readyz", HEALTH_PORT_NAME, 2, 2)),
+        liveness_probe: Some(pods::http_probe("/healthz", HEALTH_PORT_NAME, 10, 6)),
+        security_context: Some(security),
+        volume_mounts: Some(vec![VolumeMount {
+            name: CONFIG_VOLUME.to_owned(),
+            mount_path: directory.to_owned(),
+            read_only: Some(true),
+            ..VolumeMount::default()
+        }]),
+        ..container(pool)
+    }
+}
+
+fn config(pool: &ValidatedPool, handler: &validate::Handler, queue: &Declaration) -> WorkerConfig {
+    let millis = |duration: orlop_crds::Duration| Millis(duration.as_millis());
+    let host = service::host(
+        &handler.service,
+        &pool.identity.namespace,
+        &pool.cluster_domain,
+    );
+    WorkerConfig {
+        queue: pool.queue.clone(),
+        dead_queue: queue::dead(&pool.queue),
+        concurrency: pool.concurrency,
+        prefetch: pool.prefetch,
+        handler: Handler::Http(HttpHandler {
+            url: format!("http://{host}:{}{}", service::SERVICE_PORT, handler.path),
+            timeout_millis: millis(handler.timeout),
+        }),
+        retry: retry(&pool.queue, queue),
+        drain_millis: millis(pool.drain),
+    }
+}
+
+fn retry(name: &str, queue: &Declaration) -> Retry {
+    let declared = queue.retry.clone().unwrap_or_default();
+    let attempts = u32::try_from(declared.attempts())
+        .unwrap_or(1)
+        .clamp(1, ATTEMPTS_MAX);
+    let duration =
+        |duration: orlop_crds::Duration| std::time::Duration::from_millis(duration.as_millis());
+    let delays = queue::retry_delays(
+        attempts,
+        duration(declared.backoff()),
+        duration(declared.max_backoff()),
+    );
+    let queues = delays
+        .into_iter()
+        .zip(1..)
+        .map(|(delay, place)| RetryQueue {
+            queue: queue::retry(name, place),
+            delay_millis: Millis(u64::try_from(delay.as_millis()).unwrap_or(u64::MAX)),
+        });
+    Retry {
+        attempts,
+        queues: queues.collect(),
+        max_backoff_millis: None,
+    }
+}

@@ -1,0 +1,133 @@
+//! A BrokerTier with Kafka: its objects, its topics and its restarts.
+
+use jiff::Timestamp;
+use orlop_contract::kafka::{Declare, State, TopicState};
+use orlop_crds::Reason;
+use orlop_plan::{Action, Images, KafkaReading, Kind, Object};
+use serde_json::{Value, json};
+
+use super::Simulation;
+use crate::tier::answer;
+
+fn kafka(nodes: u32, topic: &Value) -> Simulation {
+    let spec = json!({"kafka": {"nodes": nodes, "topics": [topic]}});
+    let mut simulation = Simulation::of("harbour", "hold", &spec);
+    simulation.images = Images::of("registry.example", "1");
+    simulation
+}
+
+/// Lets all pods run, and the agent answer with this state.
+fn run(simulation: &mut Simulation, state: &State) {
+    simulation.run_pods();
+    for object in &mut simulation.observed.children {
+        if let Object::Deployment(agent) = object {
+            agent.status = serde_json::from_value(json!({"readyReplicas": 1})).unwrap();
+        }
+    }
+    let now: Timestamp = simulation.now;
+    let reading = KafkaReading::after(None, state.clone(), now);
+    simulation.observed.snapshots.kafka = Some(answer(reading, now));
+}
+
+fn declarations(simulation: &Simulation) -> Vec<Declare> {
+    let declare = |action| match action {
+        Action::Kafka(task) => task.declare,
+        other => panic!("{other:?} is no command for Kafka"),
+    };
+    simulation.plan().actions.into_iter().map(declare).collect()
+}
+
+/// Three nodes with the topic `letters`.
+fn settled() -> (Simulation, State) {
+    let mut simulation = kafka(3, &json!({"name": "letters", "partitions": 6}));
+    simulation.pass();
+    let mut state = State {
+        nodes: 3,
+        ..State::default()
+    };
+    run(&mut simulation, &state);
+    for declare in declarations(&simulation) {
+        let topic = TopicState {
+            partitions: declare.partitions,
+            retention_millis: Some(declare.retention_millis),
+            records: Some(0),
+            ..TopicState::default()
+        };
+        state.topics.insert(declare.topic, topic);
+    }
+    run(&mut simulation, &state);
+    simulation.pass();
+    assert_eq!(simulation.ready().0, Reason::Available);
+    (simulation, state)
+}
+
+#[test]
+fn a_kafka_is_rendered() {
+    insta::assert_snapshot!(kafka(1, &json!({"name": "letters"})).rendered());
+}
+
+#[test]
+fn a_ready_kafka_gets_no_further_writes_or_commands() {
+    let (mut simulation, state) = settled();
+    assert!(state.topics.keys().eq(["letters", "letters.dead"]));
+    for _restart_of_the_operator in 0..2 {
+        let plan = simulation.plan();
+        assert_eq!((plan.writes, plan.actions), (Vec::new(), Vec::new()));
+        assert_eq!(Some(plan.status), simulation.tier.status);
+        simulation.observed.snapshots.kafka = None;
+    }
+}
+
+#[test]
+fn topics_are_not_created_while_a_node_is_missing() {
+    let (mut simulation, mut state) = settled();
+    (state.nodes, state.topics) = (2, [].into());
+    run(&mut simulation, &state);
+    assert_eq!(declarations(&simulation), []);
+    assert_eq!(simulation.next_ready().0, Reason::Degraded);
+}
+
+#[test]
+fn partitions_are_added_and_never_removed() {
+    let (mut simulation, _) = settled();
+    let partitions = |it: &mut Simulation, count| {
+        it.tier.spec.kafka.as_mut().unwrap().topics[0].partitions = Some(count);
+    };
+    partitions(&mut simulation, 8);
+    assert_eq!(declarations(&simulation)[0].partitions, 8);
+    partitions(&mut simulation, 2);
+    assert_eq!(declarations(&simulation), []);
+    let (reason, message) = simulation.next_ready();
+    assert_eq!(reason, Reason::Available);
+    assert!(message.contains("'letters' keeps 6"), "{message}");
+}
+
+#[test]
+fn one_node_restarts_and_only_while_all_replicas_are_in_sync() {
+    let (mut simulation, mut state) = settled();
+    simulation.tier.spec.kafka.as_mut().unwrap().image = Some("acme/kafka:5".to_owned());
+    let restarts = |it: &Simulation| {
+        let targets = it.plan().writes.into_iter().map(|write| write.target());
+        let sets = targets.filter(|it| it.kind == Kind::StatefulSet);
+        sets.map(|it| it.name).collect::<Vec<_>>()
+    };
+    assert_eq!(restarts(&simulation), ["hold-mq2"]);
+    state.under_replicated = 1;
+    run(&mut simulation, &state);
+    assert_eq!(restarts(&simulation), [""; 0]);
+    simulation.observed.snapshots.kafka = None;
+    assert_eq!(restarts(&simulation), [""; 0]);
+}
+
+#[test]
+fn the_engine_and_the_number_of_nodes_cannot_change() {
+    for spec in [
+        json!({"kafka": {"nodes": 1}}),
+        json!({"rabbitmq": {"nodes": 3}}),
+    ] {
+        let (mut simulation, _) = settled();
+        simulation.tier.spec = serde_json::from_value(spec).unwrap();
+        assert_eq!(simulation.next_ready().0, Reason::InvalidSpec);
+        assert_eq!(simulation.plan().writes, []);
+    }
+}

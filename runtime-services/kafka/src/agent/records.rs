@@ -1,0 +1,138 @@
+//! Shows, requeues and deletes the oldest records of a topic, for `orlop queue`.
+
+use std::collections::{BTreeMap, btree_map::Entry};
+
+use base64::{Engine as _, prelude::BASE64_STANDARD};
+use futures::future::try_join_all;
+use orlop_contract::kafka::{Purpose, Record, Visit, Visited};
+use rdkafka::{
+    Message as _, Offset,
+    consumer::Consumer as _,
+    error::{KafkaError, KafkaResult, RDKafkaErrorCode},
+    message::OwnedMessage,
+};
+
+use super::{Agent, CHANGE_TIMEOUT, Extent, TIMEOUT, admin_options, list, offsets};
+use crate::client;
+
+/// Size of the values after which a call takes no further record.
+const BYTES_MAX: usize = 4 << 20;
+/// Records in which a call searches for a text. More would take longer than the caller waits.
+const SEARCHED_MAX: usize = 100_000;
+
+impl Agent {
+    pub(super) fn visit(&self, visit: &Visit) -> KafkaResult<Visited> {
+        let topic = visit.topic.as_str();
+        let metadata = self.reader.fetch_metadata(Some(topic), TIMEOUT)?;
+        let partitions = metadata
+            .topics()
+            .first()
+            .map_or(0, |it| it.partitions().len());
+        let partitions = u32::try_from(partitions).ok().filter(|count| *count > 0);
+        let missing = KafkaError::MetadataFetch(RDKafkaErrorCode::UnknownTopicOrPartition);
+        let extents = self.extents(topic, partitions.ok_or(missing)?)?;
+        let (mut taken, mut count, mut bytes) = (Vec::new(), 0, 0);
+        for record in self.read(topic, &extents)?.take(SEARCHED_MAX) {
+            let record = record?;
+            if count >= visit.limit.min(Visit::RECORDS_MAX) || bytes > BYTES_MAX {
+                break;
+            }
+            if !matches!(&visit.purpose, Purpose::Peek { filter } if !contains(&record, filter)) {
+                bytes += record.payload().map_or(0, <[u8]>::len);
+                count += 1;
+                taken.push(record);
+            }
+        }
+        let mut records = Vec::new();
+        match &visit.purpose {
+            Purpose::Peek { .. } => records.extend(taken.iter().map(show)),
+            // An interruption between the two steps can repeat a record, but cannot lose one.
+            Purpose::Requeue { to } => {
+                let producer = self.cluster.producer("orlop-agent", self.errors.clone())?;
+                let copy = |record| client::publish_copy(&producer, record, to, &[]);
+                self.runtime
+                    .block_on(publish_in_order(taken.iter().map(copy)))?;
+                self.delete(topic, &taken)?;
+            }
+            Purpose::Delete => self.delete(topic, &taken)?,
+        }
+        Ok(Visited { count, records })
+    }
+
+    /// Deletes these records, which must be the oldest ones of their partitions.
+    fn delete(&self, topic: &str, records: &[OwnedMessage]) -> KafkaResult<()> {
+        let after = |it: &OwnedMessage| (it.partition(), Offset::Offset(it.offset() + 1));
+        let ends: BTreeMap<_, _> = records.iter().map(after).collect();
+        if !ends.is_empty() {
+            let options = admin_options(CHANGE_TIMEOUT);
+            let deleted = self.admin.delete_records(&list(topic, ends)?, &options);
+            offsets(&self.runtime.block_on(deleted)?)?;
+        }
+        Ok(())
+    }
+
+    /// The records of these extents, in order within each partition.
+    pub(super) fn read(
+        &self,
+        topic: &str,
+        extents: &[Extent],
+    ) -> KafkaResult<impl Iterator<Item = KafkaResult<OwnedMessage>> + use<>> {
+        let extents = extents.iter().filter(|it| it.end > it.start);
+        let mut ends: BTreeMap<_, _> = extents.clone().map(|it| (it.partition, it.end)).collect();
+        let consumer = self.consumer("orlop-agent")?;
+        let starts = extents.map(|it| (it.partition, Offset::Offset(it.start)));
+        consumer.assign(&list(topic, starts)?)?;
+        Ok(std::iter::from_fn(move || {
+            while !ends.is_empty() {
+                match consumer.poll(CHANGE_TIMEOUT) {
+                    Some(Ok(record)) => match ends.entry(record.partition()) {
+                        Entry::Occupied(end) if record.offset() < *end.get() => {
+                            return Some(Ok(record.detach()));
+                        }
+                        Entry::Occupied(end) => drop(end.remove_entry()),
+                        Entry::Vacant(_) => (),
+                    },
+                    Some(Err(KafkaError::PartitionEOF(partition))) => drop(ends.remove(&partition)),
+                    Some(Err(error)) => return Some(Err(error)),
+                    None => return Some(Err(KafkaError::NoMessageReceived)),
+                }
+            }
+            None
+        }))
+    }
+}
+
+/// Sends the records in their order and waits for all of them. `try_join_all` starts only a few
+/// futures in their order.
+async fn publish_in_order(
+    records: impl Iterator<Item = impl Future<Output = KafkaResult<()>>>,
+) -> KafkaResult<()> {
+    const IN_ORDER_MAX: usize = 30;
+    let mut records = records.peekable();
+    while records.peek().is_some() {
+        let batch: Vec<_> = records.by_ref().take(IN_ORDER_MAX).collect();
+        try_join_all(batch).await?;
+    }
+    Ok(())
+}
+
+fn contains(record: &OwnedMessage, text: &str) -> bool {
+    let headers = client::headers(record).map(|header| header.value);
+    let mut parts = [record.key(), record.payload()]
+        .into_iter()
+        .chain(headers)
+        .flatten();
+    let text = text.as_bytes();
+    text.is_empty() || parts.any(|part| part.windows(text.len()).any(|it| it == text))
+}
+
+fn show(record: &OwnedMessage) -> Record {
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    let headers = client::headers(record);
+    let headers = headers.map(|it| (it.key.to_owned(), text(it.value.unwrap_or_default())));
+    Record {
+        key: record.key().map(text),
+        headers: headers.collect(),
+        value_base64: BASE64_STANDARD.encode(record.payload().unwrap_or_default()),
+    }
+}

@@ -1,0 +1,233 @@
+//! A worker that takes its jobs from a topic.
+//!
+//! One thread polls Kafka and passes each record to the [`Lane`] of its partition. A lane runs its jobs
+//! one after another, so they keep their order. The group's position moves past a record only after its
+//! job is done or Kafka has stored its dead letter. So every job is done at least once.
+//!
+//! Before a partition goes to another worker, its running job ends and its position is committed. So
+//! scaling and releases repeat no job.
+
+mod lane;
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
+
+use anyhow::{Context as _, bail};
+use orlop_worker::Jobs;
+use rdkafka::{
+    ClientContext, Message as _, Offset, TopicPartitionList,
+    consumer::{BaseConsumer, CommitMode, Consumer as _, ConsumerContext, Rebalance},
+    error::{KafkaError, KafkaResult},
+    message::OwnedMessage,
+    metadata::MetadataTopic,
+    topic_partition_list::TopicPartitionListElem,
+};
+use tokio::runtime::Handle;
+use tokio_util::sync::CancellationToken;
+
+use self::lane::{Lane, Shared};
+use crate::client::{self, Cluster, LastError};
+
+/// Longest wait for a record. The positions and the pauses of the lanes are updated at this interval.
+const POLL: Duration = Duration::from_millis(20);
+/// Interval at which a worker checks that it reaches its topic, for its readiness.
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+/// Time limit of that check. It is longer than a connection to a lost node needs to fail.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
+
+type GroupConsumer = BaseConsumer<Partitions>;
+
+/// Runs jobs until `stop` is cancelled, and then lets the running ones end.
+pub(crate) async fn consume(
+    cluster: Cluster,
+    group: String,
+    jobs: Jobs,
+    stop: CancellationToken,
+) -> anyhow::Result<()> {
+    let errors = LastError::default();
+    let shared = Arc::new(Shared {
+        jobs,
+        producer: cluster.producer("orlop-worker", errors.clone())?,
+        stop,
+    });
+    let partitions = Partitions {
+        shared: Arc::clone(&shared),
+        lanes: Mutex::default(),
+        errors,
+        runtime: Handle::current(),
+    };
+    let consumer: GroupConsumer = cluster
+        .config("orlop-worker")
+        .set("group.id", group)
+        .set("auto.offset.reset", "earliest")
+        // Only the partitions that move are interrupted when a worker joins or leaves.
+        .set("partition.assignment.strategy", "cooperative-sticky")
+        .set("enable.auto.offset.store", "false")
+        .set("auto.commit.interval.ms", "200")
+        // The partitions of a killed worker wait for this time. Kafka's smallest value is 6 s.
+        .set("session.timeout.ms", "10000")
+        .set("heartbeat.interval.ms", "500")
+        // A rebalance waits for running jobs, which take at most ten minutes.
+        .set("max.poll.interval.ms", "720000")
+        .set("queued.max.messages.kbytes", "4096")
+        .set("fetch.max.bytes", "4194304")
+        .set("fetch.wait.max.ms", "100")
+        .set("fetch.queue.backoff.ms", "20")
+        .create_with_context(partitions)
+        .context("failed to configure the Kafka client")?;
+    consumer.subscribe(&[shared.jobs.queues().0])?;
+    let consumer = Arc::new(consumer);
+    let checked = Arc::downgrade(&consumer);
+    // The process does not wait for this thread at its end.
+    std::thread::spawn(move || {
+        while let Some(consumer) = checked.upgrade() {
+            consumer.context().check(&consumer);
+            drop(consumer);
+            std::thread::sleep(CHECK_INTERVAL);
+        }
+    });
+    tokio::task::spawn_blocking(move || poll(&consumer)).await?
+}
+
+fn poll(consumer: &GroupConsumer) -> anyhow::Result<()> {
+    let partitions = consumer.context();
+    let mut updated = Instant::now();
+    while !partitions.shared.stop.is_cancelled() {
+        match consumer.poll(POLL) {
+            Some(Ok(record)) => partitions.accept(consumer, record.detach())?,
+            Some(Err(error)) => tracing::warn!(%error, "failed to read from Kafka"),
+            None => (),
+        }
+        if let Some((code, reason)) = consumer.client().fatal_error() {
+            bail!("the Kafka client cannot continue: {code}: {reason}");
+        }
+        if updated.elapsed() >= POLL {
+            partitions.update(consumer)?;
+            updated = Instant::now();
+        }
+    }
+    partitions.shared.jobs.stats().draining();
+    let all: Vec<i32> = partitions.lanes().keys().copied().collect();
+    partitions.hand_over(consumer, &all);
+    // Leaves the group, so that the other workers get the partitions at once.
+    consumer.close_queue()?;
+    let began = Instant::now();
+    while !consumer.closed() && began.elapsed() < CHECK_TIMEOUT {
+        consumer.poll(POLL);
+    }
+    Ok(())
+}
+
+/// The partitions of this worker. Only the thread that polls uses the lanes.
+struct Partitions {
+    shared: Arc<Shared>,
+    lanes: Mutex<BTreeMap<i32, Lane>>,
+    errors: LastError,
+    runtime: Handle,
+}
+
+impl Partitions {
+    fn accept(&self, consumer: &GroupConsumer, record: OwnedMessage) -> KafkaResult<()> {
+        let partition = record.partition();
+        let mut lanes = self.lanes();
+        let start = || Lane::start(Arc::clone(&self.shared), &self.runtime);
+        let lane = lanes.entry(partition).or_insert_with(start);
+        if lane.push(record) {
+            consumer.pause(&self.list([(partition, Offset::Invalid)])?)?;
+        }
+        Ok(())
+    }
+
+    /// Passes the positions of the lanes to the next commit, and resumes partitions that have room again.
+    fn update(&self, consumer: &GroupConsumer) -> KafkaResult<()> {
+        for (partition, lane) in self.lanes().iter_mut() {
+            if let Some(position) = lane.new_position() {
+                let position = self.list([(*partition, Offset::Offset(position))])?;
+                consumer.store_offsets(&position)?;
+            }
+            if lane.resumes() {
+                consumer.resume(&self.list([(*partition, Offset::Invalid)])?)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends the lanes of these partitions and commits their positions.
+    fn hand_over(&self, consumer: &GroupConsumer, partitions: &[i32]) {
+        let mut lanes = self.lanes();
+        let ending = partitions.iter().filter_map(|it| lanes.remove_entry(it));
+        let ending = ending
+            .map(async |(partition, lane)| Some((partition, Offset::Offset(lane.finish().await?))));
+        let positions = self.runtime.block_on(futures::future::join_all(ending));
+        let commit = |positions: TopicPartitionList| {
+            // A paused partition would stay paused if it came back to this worker.
+            let all = partitions.iter().map(|it| (*it, Offset::Invalid));
+            consumer.resume(&self.list(all)?)?;
+            if positions.count() == 0 {
+                return Ok(());
+            }
+            // Otherwise the last automatic commit would set the position back.
+            consumer.store_offsets(&positions)?;
+            consumer.commit(&positions, CommitMode::Sync)
+        };
+        if let Err(error) = self.list(positions.into_iter().flatten()).and_then(commit) {
+            tracing::warn!(%error, "failed to commit the position, so some jobs may run again");
+        }
+    }
+
+    /// Reports whether the worker reaches its topic. A worker without partitions is ready too: during
+    /// a release the old workers may have all of them.
+    fn check(&self, consumer: &GroupConsumer) {
+        let (jobs, topic) = (&self.shared.jobs, self.shared.jobs.queues().0);
+        let metadata = consumer.fetch_metadata(Some(topic), CHECK_TIMEOUT);
+        let error = match metadata {
+            Ok(metadata) => {
+                let code = metadata.topics().iter().find_map(MetadataTopic::error);
+                code.map(|code| client::describe(&KafkaError::MetadataFetch(code.into())))
+            }
+            Err(error) => Some(self.errors.explain(&error)),
+        };
+        match error {
+            _ if self.shared.stop.is_cancelled() => (),
+            None => jobs.stats().connected(),
+            error => jobs.stats().disconnected(error),
+        }
+    }
+
+    fn list(
+        &self,
+        partitions: impl IntoIterator<Item = (i32, Offset)>,
+    ) -> KafkaResult<TopicPartitionList> {
+        let mut list = TopicPartitionList::new();
+        for (partition, offset) in partitions {
+            list.add_partition_offset(self.shared.jobs.queues().0, partition, offset)?;
+        }
+        Ok(list)
+    }
+
+    fn lanes(&self) -> MutexGuard<'_, BTreeMap<i32, Lane>> {
+        self.lanes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl ClientContext for Partitions {
+    fn error(&self, error: KafkaError, reason: &str) {
+        self.errors.error(error, reason);
+    }
+}
+
+impl ConsumerContext for Partitions {
+    fn pre_rebalance(&self, consumer: &GroupConsumer, rebalance: &Rebalance<'_>) {
+        if let Rebalance::Revoke(list) = rebalance {
+            let partitions: Vec<_> = list
+                .elements()
+                .iter()
+                .map(TopicPartitionListElem::partition)
+                .collect();
+            self.hand_over(consumer, &partitions);
+        }
+    }
+}

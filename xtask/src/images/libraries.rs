@@ -1,0 +1,113 @@
+//! Libraries from Maven Central and npm for images. They are downloaded once for each version of their list.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+
+use super::definition::{File, Libraries, Manager};
+use super::layer::digest;
+use crate::cluster::packages::{self, Package};
+use crate::progress::Progress;
+use crate::{command, folder, search_path};
+
+/// After this time the registry is considered unreachable.
+const LIMIT: Duration = Duration::from_mins(10);
+
+/// How a package manager is used.
+struct Download {
+    program: &'static str,
+    /// The Debian package, if the program is not installed in another way.
+    package: Package,
+    lists: &'static [&'static str],
+    arguments: &'static [&'static str],
+    /// The folder that it fills.
+    output: &'static str,
+}
+
+const MAVEN: Download = Download {
+    program: "mvn",
+    package: ("maven", "/usr/bin/mvn"),
+    lists: &["pom.xml"],
+    arguments: &[
+        "--batch-mode",
+        "--quiet",
+        "--strict-checksums",
+        "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies",
+        "-DincludeScope=runtime",
+        "-DoutputDirectory=jars",
+    ],
+    output: "jars",
+};
+
+const NPM: Download = Download {
+    program: "npm",
+    package: ("npm", "/usr/bin/npm"),
+    lists: &["package.json", "package-lock.json"],
+    arguments: &["ci", "--ignore-scripts", "--no-audit", "--no-fund"],
+    output: "node_modules",
+};
+
+/// Downloads the libraries unless `store` has them, and returns their files.
+pub(super) fn files(libraries: &Libraries, store: &Path, progress: Progress) -> Result<Vec<File>> {
+    let download = match libraries.manager {
+        Manager::Maven => MAVEN,
+        Manager::Npm => NPM,
+    };
+    let read = |name: &&str| {
+        let path = libraries.from.join(name);
+        fs::read(&path).with_context(|| format!("failed to read {}", path.display()))
+    };
+    let lists = download
+        .lists
+        .iter()
+        .map(read)
+        .collect::<Result<Vec<_>>>()?;
+    let key = digest(&lists.concat())["sha256:".len()..][..16].to_owned();
+    let finished = store.join("libraries").join(key);
+    if !finished.exists() {
+        if !search_path::has(download.program) {
+            packages::ensure(&[download.package], progress)?;
+        }
+        // An interrupted run leaves no incomplete libraries.
+        let unfinished = finished.with_extension("unfinished");
+        folder::create_empty(&unfinished)?;
+        for (name, content) in download.lists.iter().zip(lists) {
+            fs::write(unfinished.join(name), content)?;
+        }
+        progress.step(
+            &format!("download libraries with {}", download.program),
+            || {
+                let mut command = Command::new(download.program);
+                command::run(
+                    command.args(download.arguments).current_dir(&unfinished),
+                    LIMIT,
+                )
+            },
+        )?;
+        fs::rename(unfinished.join(download.output), &finished)?;
+        folder::remove(&unfinished)?;
+    }
+    below(&finished, &libraries.to)
+}
+
+/// The files of a folder and of its subfolders, with their paths below `to`.
+fn below(folder: &Path, to: &Path) -> Result<Vec<File>> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        let (from, to): (PathBuf, PathBuf) = (entry.path(), to.join(entry.file_name()));
+        if entry.file_type()?.is_dir() {
+            files.extend(below(&from, &to)?);
+        } else {
+            files.push(File {
+                from,
+                to,
+                mode: 0o644,
+            });
+        }
+    }
+    Ok(files)
+}
