@@ -68,7 +68,12 @@ pub(super) async fn read(
     add_statistics(&mut reading, &texts, last);
     match listed {
         Ok((nodes, queues)) => {
-            reading.cluster = Some(describe(&nodes, queues, &texts, &source.vhost));
+            let mut cluster = describe(&nodes, queues, &texts, &source.vhost);
+            for (stray, polls) in &mut cluster.strays {
+                let before = last.cluster.as_ref().and_then(|it| it.strays.get(stray));
+                *polls = before.map_or(1, |it| it + 1).min(Cluster::STRAY_POLLS);
+            }
+            reading.cluster = Some(cluster);
         }
         Err(failure) => tracing::debug!(%failure, "failed to list the nodes of a broker"),
     }
@@ -164,6 +169,12 @@ fn describe(
                 indices.is_some_and(|(own, newest)| newest - own <= BEHIND_MAX)
             })
     };
+    let mut strays = BTreeMap::new();
+    for (host, copies) in &applied {
+        let queues = placements.iter().filter(|it| it.vhost == vhost);
+        let found = queues.filter(|it| copies.contains_key(&it.queue) && !it.nodes.contains(*host));
+        strays.extend(found.map(|it| (((*host).to_owned(), it.queue.clone()), 1)));
+    }
     let running = nodes.iter().filter(|node| node.running);
     let in_sync: BTreeSet<_> = running
         .map(|node| host(&node.name))
@@ -173,6 +184,7 @@ fn describe(
         members: nodes.iter().map(|node| host(&node.name)).collect(),
         in_sync,
         placements,
+        strays,
     }
 }
 
@@ -232,10 +244,12 @@ mod tests {
             ("behind", at(100)),
             ("empty", String::new()),
             ("stopped", at(9_000)),
+            ("other", at(0)),
         ];
         let nodes: Vec<_> = from_value(json!(nodes)).unwrap();
         let cluster = describe(&nodes, from_value(queue).unwrap(), &texts.into(), "orlop");
         assert_eq!(Vec::from_iter(&cluster.in_sync), ["current", "near"]);
         assert_eq!(cluster.members.len(), names.len());
+        assert!(cluster.strays.keys().eq([&("other".into(), "jobs".into())]));
     }
 }

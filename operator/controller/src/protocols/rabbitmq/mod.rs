@@ -35,6 +35,8 @@ use crate::{
 /// Deadline of one poll or one command. It is longer than a loaded broker needs, and shorter than
 /// the timeout of the pollers.
 const DEADLINE: Duration = Duration::from_millis(2_500);
+/// RabbitMQ abandons a change of members halfway when its client disconnects.
+const MEMBER_DEADLINE: Duration = Duration::from_secs(20);
 
 /// Longest quoted part of an error message of the broker.
 const QUOTED_CHARS_MAX: usize = 300;
@@ -57,7 +59,7 @@ impl Poll for RabbitMqSource {
         } else if self.nodes.is_empty() {
             read(self).await?
         } else {
-            cluster::read(self, &last).await?
+            Box::pin(cluster::read(self, &last)).await?
         };
         reading.history = last.history;
         reading.record(Timestamp::now());
@@ -99,7 +101,11 @@ async fn read(source: &RabbitMqSource) -> Result<BrokerReading, ReadFailure> {
 /// # Errors
 /// A failed call, or the error of the broker.
 async fn perform(source: &RabbitMqSource, action: &Action) -> Result<(), ReadFailure> {
-    within(async {
+    let deadline = match action {
+        Action::AddMember(_) | Action::RemoveMember(_) => MEMBER_DEADLINE,
+        _ => DEADLINE,
+    };
+    until(deadline, async {
         let mut connection = management(source, &source.host).await?;
         let (method, path, body) = request(&source.vhost, action);
         let path = format!(
@@ -117,10 +123,17 @@ async fn perform(source: &RabbitMqSource, action: &Action) -> Result<(), ReadFai
 }
 
 async fn within<T>(work: impl Future<Output = Result<T, ReadFailure>>) -> Result<T, ReadFailure> {
-    tokio::time::timeout(DEADLINE, work)
+    until(DEADLINE, work).await
+}
+
+async fn until<T>(
+    deadline: Duration,
+    work: impl Future<Output = Result<T, ReadFailure>>,
+) -> Result<T, ReadFailure> {
+    tokio::time::timeout(deadline, work)
         .await
         .unwrap_or_else(|_| {
-            let cause = format!("no answer within {} ms", DEADLINE.as_millis());
+            let cause = format!("no answer within {} ms", deadline.as_millis());
             Err(ReadFailure::Unreachable(cause))
         })
 }

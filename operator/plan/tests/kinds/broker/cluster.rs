@@ -171,6 +171,12 @@ impl World {
             .nodes;
         if is_added {
             assert!(self.cluster.members.contains(&member.node));
+            // The command is interrupted, now or earlier.
+            let copy = (member.node.clone(), member.queue.clone());
+            if self.dice.per_mille(self.faults / 4) || self.cluster.strays.contains_key(&copy) {
+                self.cluster.strays.insert(copy, Cluster::STRAY_POLLS);
+                return;
+            }
             nodes.insert(member.node.clone());
             let mut states = self.nodes.iter_mut();
             let (_, state) = states.find(|(it, _)| host(it) == member.node).unwrap();
@@ -197,7 +203,7 @@ impl World {
         }
     }
 
-    /// Nodes start, copy messages and crash. A Job lets its node leave the cluster.
+    /// Nodes start, copy messages and crash. A Job cleans its node, or lets it leave the cluster.
     fn run_nodes(&mut self) {
         let leaving = self.run_job();
         for (name, state) in &mut self.nodes {
@@ -229,6 +235,12 @@ impl World {
         let Some(name) = self.nodes.keys().rfind(|it| text.contains(&host(it))) else {
             panic!("the Job names no node: {text}");
         };
+        self.cluster
+            .strays
+            .retain(|(node, _), _| *node != host(name));
+        if text.contains("force_delete_server") {
+            return None;
+        }
         let has_queue = |it: &Placement| it.nodes.contains(&host(name));
         assert!(
             !self.cluster.placements.iter().any(has_queue),

@@ -59,13 +59,32 @@ const PORTS: [(&str, u16); 3] = [
 /// Mount path of the volume. The official image expects it there too.
 const DATA_PATH: &str = "/var/lib/rabbitmq";
 
-/// The commands that remove a node take seconds. They hang if a node has no majority.
-const REMOVAL_TIMEOUT: Duration = Duration::from_secs(180);
+/// The commands of a [`Task`] take seconds. They hang if a node has no majority.
+const TASK_TIMEOUT: Duration = Duration::from_secs(180);
 
 /// Stops the node `$0`, which then takes no further queue, and lets it leave with the vote of all members.
 /// `reset` also deletes its data, so that its volume can join again later. The node must run, because one
 /// of two nodes is no majority.
-const REMOVAL: &str = r#"rabbitmqctl --node "$0" stop_app && rabbitmqctl --node "$0" reset"#;
+pub(super) const LEAVE: Task = Task {
+    name: "leave",
+    script: r#"rabbitmqctl --node "$0" stop_app && rabbitmqctl --node "$0" reset"#,
+};
+
+/// Deletes each copy of a queue on the node `$0` that the leader of the queue does not count as a member.
+pub(super) const CLEAN: Task = Task {
+    name: "clean",
+    script: r#"rabbitmqctl --node "$0" eval '[ra:force_delete_server(quorum_queues, {Name, node()})
+  || Queue <- rabbit_amqqueue:list_by_type(rabbit_quorum_queue),
+     {Name, _} = Leader <- [amqqueue:get_pid(Queue)], is_pid(whereis(Name)),
+     {ok, Members, _} <- [ra:members(Leader)], not lists:member({Name, node()}, Members)].'"#,
+};
+
+/// A change of a node for which the management interface has no call.
+pub(super) struct Task {
+    /// End of the name of its Job.
+    name: &'static str,
+    script: &'static str,
+}
 
 pub(super) struct Builder<'a> {
     pub(super) nodes: &'a Nodes,
@@ -175,8 +194,7 @@ impl Builder<'_> {
         }
     }
 
-    /// The Job that removes a node from the cluster. The management interface has no call for it.
-    pub(super) fn removal(&self, index: u8) -> Job {
+    pub(super) fn job(&self, task: &Task, index: u8) -> Job {
         let (nodes, tier) = (self.nodes, &self.nodes.tier);
         let node = format!("rabbit@{}", nodes.host(index));
         // The images of released versions have no `rabbitmqctl`.
@@ -188,7 +206,7 @@ impl Builder<'_> {
                 &nodes.image
             }
             .clone(),
-            command: Some(["sh", "-c", REMOVAL, &node].map(str::to_owned).into()),
+            command: Some(["sh", "-c", task.script, &node].map(str::to_owned).into()),
             ports: Vec::new(),
             startup: None,
             readiness: None,
@@ -209,8 +227,8 @@ impl Builder<'_> {
             ![labels::OWNER, labels::OWNER_KIND, labels::OWNER_NAME].contains(&key.as_str())
         });
         Job {
-            metadata: tier.metadata(format!("{}-leave", nodes.set_name(index))),
-            spec: Some(job::spec(template, 3, REMOVAL_TIMEOUT)),
+            metadata: tier.metadata(format!("{}-{}", nodes.set_name(index), task.name)),
+            spec: Some(job::spec(template, 3, TASK_TIMEOUT)),
             status: None,
         }
     }

@@ -6,6 +6,9 @@
 //! **Growth.** A node is added while all others are in sync. Two empty nodes never start together, because
 //! they could form a second cluster. When all nodes exist, every quorum queue gets a member on each.
 //!
+//! RabbitMQ first starts a copy and then makes it a member. If the operator or a node stops in between, the
+//! *stray* copy stays, and the queue can never get a member on that node. A Job deletes it.
+//!
 //! **Removal.** It begins while all nodes are in sync and every queue has members on the nodes that stay.
 //! The queues give up their members on the node, a Job lets the node leave, and then its pod is deleted.
 
@@ -45,6 +48,8 @@ pub(super) enum Step {
     Blocked(String, &'static str),
     Record(Members),
     ChangeQueues(Vec<Action>),
+    /// The stray copies on the node with this index are deleted.
+    Clean(u8),
     /// The last node has no queues, and leaves the cluster.
     Leave,
     /// The last node has left, and its pod is deleted.
@@ -107,6 +112,15 @@ impl Members {
         let Some(cluster) = &reading.cluster else {
             return Step::None;
         };
+        let has_stray = |index: &u8| {
+            let mut strays = cluster.strays.iter();
+            strays.any(|((host, _), polls)| {
+                *host == nodes.host(*index) && *polls >= Cluster::STRAY_POLLS
+            })
+        };
+        if let Some(index) = (0..self.staying()).find(has_stray) {
+            return Step::Clean(index);
+        }
         let added = missing_members(cluster, nodes, self.staying().min(nodes.wanted));
         if !added.is_empty() {
             return Step::ChangeQueues(added);

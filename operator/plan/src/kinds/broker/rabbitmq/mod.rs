@@ -188,16 +188,23 @@ fn writes(
     };
     let mut objects = builder.objects(members.count - u8::from(is_gone));
     objects.extend(replication.map(|it| nodes.budget(members.count, None, it).into()));
-    // A Job that has succeeded is deleted. It runs again if its node has joined the cluster again.
+    // A Job that has succeeded is deleted. It runs again if it is still due, such as after its node
+    // has joined the cluster again.
     let jobs = pass.observed.jobs();
     let (succeeded, others): (Vec<_>, Vec<_>) =
         jobs.partition(|it| job::result(it, pass.observed) == Some(Ok(())));
-    if *step == Step::Leave && succeeded.is_empty() && others.is_empty() {
-        objects.push(builder.removal(last).into());
-    }
+    let task = match step {
+        Step::Leave => Some((build::LEAVE, last)),
+        Step::Clean(index) => Some((build::CLEAN, *index)),
+        _ => None,
+    };
+    let due = task
+        .iter()
+        .filter(|_| succeeded.is_empty() && others.is_empty());
+    objects.extend(due.map(|(task, index)| builder.job(task, *index).into()));
     let running = others
         .into_iter()
-        .filter(|_| members.is_removing)
+        .filter(|_| members.is_removing || task.is_some())
         .map(job::name);
     Writes::new(objects, running, pass.recorded, pass.observed)
 }

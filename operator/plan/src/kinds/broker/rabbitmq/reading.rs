@@ -53,6 +53,14 @@ pub struct Cluster {
     pub in_sync: BTreeSet<String>,
     /// The durable queues of all virtual hosts, without those that end with their connection.
     pub placements: Vec<Placement>,
+    /// The nodes that run a copy of a queue without being its member, each with that queue. The value is
+    /// the number of polls in a row that have seen it, up to [`Self::STRAY_POLLS`].
+    pub strays: BTreeMap<(String, String), u8>,
+}
+
+impl Cluster {
+    /// A copy that is seen in fewer polls may be about to become a member.
+    pub const STRAY_POLLS: u8 = 3;
 }
 
 /// The nodes that have the messages of a queue.

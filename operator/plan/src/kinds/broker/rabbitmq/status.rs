@@ -95,9 +95,9 @@ pub(super) fn of_members(
         }
         _ => "the queues get members on all nodes".to_owned(),
     };
-    let mut removals = pass.observed.jobs();
-    if let Some(Err(failure)) = removals.find_map(|it| job::result(it, pass.observed)) {
-        let detail = format!("the Job that removes a node {failure}");
+    let mut jobs = pass.observed.jobs();
+    if let Some(Err(failure)) = jobs.find_map(|it| job::result(it, pass.observed)) {
+        let detail = format!("the Job that changes a node {failure}");
         return Some(RootCause {
             fix: "read the log of the Job, then delete it to try again".to_owned(),
             ..pass.cause(Reason::ResizeBlocked, detail)
