@@ -40,6 +40,10 @@ pub(crate) const VERB: Verb = Verb {
                 "Failovers of a database, beside Patroni's defaults and CloudNativePG",
             ),
             (
+                "queues",
+                "Consumers beside KEDA, and after the loss of a node of their broker",
+            ),
+            (
                 "release",
                 "Releases under load, beside a Deployment and Argo Rollouts",
             ),
@@ -50,11 +54,11 @@ pub(crate) const VERB: Verb = Verb {
             ("--release", "For reshard: install optimised images first"),
             (
                 "--publish",
-                "For edge, failover and release: store the results in docs/benchmarks, from which `gen` writes the page",
+                "For edge, failover, queues and release: store the results in docs/benchmarks, from which `gen` writes the page",
             ),
             (
                 "OPTION...",
-                "For edge, failover and release: their options, such as `--switches 10`",
+                "For edge, failover, queues and release: their options, such as `--switches 10`",
             ),
         ],
     }),
@@ -106,6 +110,23 @@ const FAILOVER: Comparison = Comparison {
     },
 };
 
+/// The scalers and the workers mostly wait, so they need no optimisation.
+const QUEUES: Comparison = Comparison {
+    name: "queues",
+    profile: Profile::Dev,
+    build: |layout, progress| {
+        const IMAGE: &str = "orlop.dev/keda:local";
+        let (operator, manifests) = go::keda(layout, progress)?;
+        images::import_program(layout, &operator, &["keda-adapter"], IMAGE, progress)?;
+        Ok(vec![
+            "--keda".into(),
+            manifests.into(),
+            "--keda-image".into(),
+            IMAGE.into(),
+        ])
+    },
+};
+
 const RELEASE: Comparison = Comparison {
     name: "release",
     profile: Profile::Release,
@@ -129,11 +150,12 @@ enum Benchmark {
     Reshard,
 }
 
-const BENCHMARKS: [(&str, Benchmark); 6] = [
+const BENCHMARKS: [(&str, Benchmark); 7] = [
     ("api", Benchmark::Local(api::bench)),
     ("cache", Benchmark::Local(cache::bench)),
     (EDGE.name, Benchmark::Comparison(EDGE)),
     (FAILOVER.name, Benchmark::Comparison(FAILOVER)),
+    (QUEUES.name, Benchmark::Comparison(QUEUES)),
     (RELEASE.name, Benchmark::Comparison(RELEASE)),
     ("reshard", Benchmark::Reshard),
 ];
@@ -170,9 +192,10 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
         Benchmark::Local(_) | Benchmark::Comparison(_) if images.is_some() => {
             Err("only `reshard` takes --release".into())
         }
-        Benchmark::Local(_) | Benchmark::Reshard if publish || !options.is_empty() => {
-            Err("only `edge`, `failover` and `release` take --publish and further options".into())
-        }
+        Benchmark::Local(_) | Benchmark::Reshard if publish || !options.is_empty() => Err(
+            "only `edge`, `failover`, `queues` and `release` take --publish and further options"
+                .into(),
+        ),
         Benchmark::Local(run) => Ok(Args::Local(run)),
         Benchmark::Comparison(comparison) => Ok(Args::Comparison {
             comparison,

@@ -15,8 +15,12 @@ pub(crate) const VERB: Verb = Verb {
     }),
     run: |parser| {
         arguments::none(parser)?;
-        let (root, selection) = (workspace::root(), Selection::OperatorAnd(String::new()));
-        images::build(&root, &selection, Profile::Release, Progress::new())?;
+        images::build(
+            &workspace::root(),
+            &Selection::of_chart(),
+            Profile::Release,
+            Progress::new(),
+        )?;
         Ok(())
     },
 };

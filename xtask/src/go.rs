@@ -110,6 +110,18 @@ const CLOUDNATIVE_PG: Program = Program {
     package: "github.com/cloudnative-pg/cloudnative-pg/cmd/manager",
     sources: &[],
 };
+/// The two programs of KEDA, which the benchmarks compare with.
+const KEDA_OPERATOR: Program = Program {
+    name: "keda",
+    module: "bench/peers/keda",
+    package: "github.com/kedacore/keda/v2/cmd/operator",
+    sources: &[],
+};
+const KEDA_ADAPTER: Program = Program {
+    name: "keda-adapter",
+    package: "github.com/kedacore/keda/v2/cmd/adapter",
+    ..KEDA_OPERATOR
+};
 /// The application controller and the repo server of Argo CD, and its engine for scripts.
 const ARGOCD: Program = Program {
     name: "argocd",
@@ -165,6 +177,21 @@ pub(crate) fn cloudnative_pg(
     let version = version.rsplit("@v").next().unwrap_or_default();
     let manifest = source.join(format!("releases/cnpg-{version}.yaml"));
     Ok((layout.bin().join(CLOUDNATIVE_PG.name), manifest))
+}
+
+/// Returns the operator of KEDA, beside which its adapter is, and the folder of its manifests.
+pub(crate) fn keda(layout: &Layout, progress: Progress) -> anyhow::Result<(PathBuf, PathBuf)> {
+    build(
+        layout,
+        &[&KEDA_OPERATOR, &KEDA_ADAPTER],
+        "build KEDA",
+        progress,
+    )?;
+    let source = source(layout, KEDA_OPERATOR.module, "github.com/kedacore/keda/v2")?;
+    Ok((
+        layout.bin().join(KEDA_OPERATOR.name),
+        source.join("config/minimal"),
+    ))
 }
 
 /// Returns Argo CD and the folder of its source.
@@ -238,8 +265,9 @@ fn build(
         run(&mut build, BUILD_LIMIT)?;
         for (program, digest) in &changed {
             // The present file may be running, so it is replaced and not overwritten.
+            let binary = program.package.rsplit('/').next().filter(|it| *it != ".");
             fs::rename(
-                unfinished.join(program.name),
+                unfinished.join(binary.unwrap_or(program.name)),
                 layout.bin().join(program.name),
             )
             .with_context(|| format!("failed to replace {}", program.name))?;
@@ -297,7 +325,8 @@ pub(crate) fn compiler_flags() -> Vec<String> {
     [all].into_iter().chain(unoptimised).collect()
 }
 
-/// A peer of a benchmark is optimised completely, as its makers build it.
+/// A peer of a benchmark is optimised completely, as its makers build it. KEDA only waits for
+/// its timers, and has large libraries for other scalers.
 fn flags_of(module: &str) -> Vec<String> {
     if [ROLLOUTS.module, CLOUDNATIVE_PG.module].contains(&module) {
         return Vec::new();

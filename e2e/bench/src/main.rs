@@ -5,6 +5,7 @@
 
 mod edge;
 mod failover;
+mod queues;
 mod release;
 mod result;
 
@@ -29,6 +30,8 @@ enum Benchmark {
     Edge(edge::Args),
     /// Failovers of a database, beside Patroni and CloudNativePG
     Failover(failover::Args),
+    /// Consumers beside KEDA, and after the loss of a node of their broker
+    Queues(queues::Args),
     /// Releases under load: lost requests and times
     Release(release::Args),
 }
@@ -39,6 +42,7 @@ async fn main() -> Result<()> {
     let (name, rows) = match benchmark {
         Benchmark::Edge(args) => ("edge", edge::run(&args).await?),
         Benchmark::Failover(args) => ("failover", failover::run(&args).await?),
+        Benchmark::Queues(args) => ("queues", queues::run(&args).await?),
         Benchmark::Release(args) => ("release", release::run(&args).await?),
     };
     let text = result::Benchmark::of(name, rows).to_json()?;

@@ -103,7 +103,8 @@ impl JobQueue {
         let status = response.status;
         ensure!(status.is_success(), "the broker responds with {status}");
         let sum = Metrics::parse(response.body).sum(&format!("rabbitmq_detailed_queue_{name}"));
-        Ok(format!("{sum:.0}").parse()?)
+        // The sum of no values is -0.
+        Ok(format!("{:.0}", sum.abs()).parse()?)
     }
 
     /// # Errors

@@ -74,9 +74,9 @@ fn markdown(results: &Results) -> String {
         String::new(),
         format!("{day}, {machine}."),
     ];
-    let tools = distinct(rows.iter().map(|row| row.tool.as_str()));
     for case in distinct(rows.iter().map(|row| row.case.as_str())) {
         let of_case = || rows.iter().filter(|row| row.case == case);
+        let tools = distinct(of_case().map(|row| row.tool.as_str()));
         let mut cells: BTreeMap<(&str, &str), String> = BTreeMap::new();
         for row in of_case() {
             cells.insert((&row.metric, &row.tool), value(row));

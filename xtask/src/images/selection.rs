@@ -39,6 +39,11 @@ pub(crate) fn of_operator() -> impl Iterator<Item = &'static str> {
 }
 
 impl Selection {
+    /// Every image that the chart names.
+    pub(crate) fn of_chart() -> Self {
+        Self::OperatorAnd("kafka".to_owned())
+    }
+
     /// Images that were built earlier stay selected: applications in the cluster may use them.
     pub(super) fn includes(&self, definition: &Definition, earlier: &[Image]) -> bool {
         let manifests = match self {
@@ -121,6 +126,18 @@ mod tests {
             selected(&Selection::OperatorAnd(HELLO.to_owned()), &[]),
             needed
         );
+    }
+
+    #[test]
+    fn kafka_is_built_only_for_its_users_and_for_a_release() {
+        let shop = include_str!("../../../examples/shop/app.yaml").to_owned();
+        for name in ["orlop-kafka", "orlop-kafka-runtime"] {
+            let includes = |selection: Selection| selection.includes(&definition(name), &[]);
+            assert!(!includes(Selection::For(shop.clone())));
+            assert!(!includes(Selection::OperatorAnd(shop.clone())));
+            assert!(includes(Selection::For("spec: {kafka: {}}".to_owned())));
+            assert!(includes(Selection::of_chart()));
+        }
     }
 
     #[test]

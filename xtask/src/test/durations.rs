@@ -10,10 +10,11 @@ use crate::workspace;
 
 /// Beginnings of the names of long jobs that use one core at most. They start first in the first run on
 /// a machine.
-const EXPECTED_LONG: [&str; 6] = [
+const EXPECTED_LONG: [&str; 7] = [
     "operator/schema/",
     "stories::application_jobs::",
     "stories::database_recovery::",
+    "stories::broker_cluster::",
     "stories::cache_changes::",
     "stories::shop::",
     "stories::workers::",
