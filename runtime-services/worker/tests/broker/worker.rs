@@ -60,6 +60,11 @@ impl Setup {
         self
     }
 
+    pub(crate) fn prefetch(mut self, jobs: u16) -> Self {
+        self.config.prefetch = jobs;
+        self
+    }
+
     pub(crate) fn drain(mut self, time: Duration) -> Self {
         self.config.drain_millis = time.into();
         self
