@@ -255,10 +255,9 @@ fn text(output: &Output) -> String {
 /// When it is not built.
 pub fn built(name: &str) -> Result<PathBuf> {
     let test = env::current_exe()?;
-    let directory = test.parent().and_then(Path::parent);
-    let program = directory
-        .context("a test program lies in deps/")?
-        .join(name);
+    // A test lies in `deps`, and a benchmark in the folder above.
+    let directory = test.ancestors().skip(1).find(|it| !it.ends_with("deps"));
+    let program = directory.context("the program has no folder")?.join(name);
     ensure!(
         program.exists(),
         "{} is not built; run `cargo build` and `cargo xtask up` first",

@@ -29,11 +29,13 @@ const WORKERS: usize = 4;
 const BURST: &str = "count=600&millis=1000";
 /// KEDA's default.
 const POLLING_SECS: u32 = 30;
-/// The name in the results, the start of the names of the queues, and KEDA's `pollingInterval`.
-const TOOLS: [(&str, &str, Option<u32>); 3] = [
-    ("orlop", "orlop", None),
-    ("KEDA 2.20, defaults", "keda", None),
-    ("KEDA 2.20, polls each second", "tuned", Some(1)),
+/// Period of the autoscaler in the local cluster. Kubernetes' default is 15 s.
+const AUTOSCALER_SECS: u32 = 5;
+/// The name in the results, the start of the names of the queues, and the seconds between two polls.
+const TOOLS: [(&str, &str, u32); 3] = [
+    ("orlop", "orlop", 1),
+    ("KEDA 2.20, defaults", "keda", POLLING_SECS),
+    ("KEDA 2.20, polls each second", "tuned", 1),
 ];
 
 pub(super) async fn measure(
@@ -51,8 +53,9 @@ pub(super) async fn measure(
                 .apply(&keda::scaled_object(engine, &name, WORKERS, *polling_secs))
                 .await?;
         }
-        // The bursts are spread evenly over the time between two polls.
-        let phase = Duration::from_secs((POLLING_SECS * (2 * round + 1)).into()) / (2 * rounds);
+        // The bursts are spread over the time between two polls, and over the period of the autoscaler.
+        let span = POLLING_SECS + AUTOSCALER_SECS;
+        let phase = Duration::from_secs((span * (2 * round + 1)).into()) / (2 * rounds);
         observe_for(phase, "queues without jobs").await;
         let names = TOOLS.map(|(_, prefix, _)| format!("{prefix}-{round}"));
         let bursts = names.iter().map(|name| burst(namespace, &ledger, name));
@@ -61,7 +64,7 @@ pub(super) async fn measure(
         times.push(seconds);
 
         for name in &names[1..] {
-            let scaled = keda::scaled_object(engine, name, WORKERS, None);
+            let scaled = keda::scaled_object(engine, name, WORKERS, 1);
             let (scaled, now) = (namespace.api_of(&scaled).await?.0, DeleteParams::default());
             scaled.delete(name, &now).await?;
             namespace.api::<Deployment>().delete(name, &now).await?;

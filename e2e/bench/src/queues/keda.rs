@@ -79,12 +79,12 @@ pub(super) fn deployment(name: &str, mut pod: Value) -> Value {
     })
 }
 
-/// Scales that Deployment to one worker for ten jobs. Without `polling_secs` the default applies.
+/// Scales that Deployment to one worker for ten jobs.
 pub(super) fn scaled_object(
     engine: Engine,
     name: &str,
     workers_max: usize,
-    polling_secs: Option<u32>,
+    polling_secs: u32,
 ) -> Value {
     let trigger = match engine {
         Engine::RabbitMq => json!({"type": "rabbitmq", "metadata": {

@@ -1,5 +1,5 @@
-//! Consumers of RabbitMQ and of Kafka: how soon they reach their size beside KEDA, and how soon they go on
-//! after the loss of a node beside a plain client.
+//! How soon consumers of RabbitMQ and of Kafka reach their size beside KEDA, and how soon a worker goes on
+//! after the loss of a RabbitMQ node beside a plain client.
 
 mod burst;
 mod keda;
@@ -86,12 +86,11 @@ pub(crate) async fn run(args: &Args) -> Result<Vec<Row>> {
     };
     let bursts: Result<()> = bursts.await;
     bursts.and(keda::remove(&cluster, &args.keda).await)?;
-    for engine in ENGINES {
-        in_namespace("node-loss", async |namespace| {
-            rows.extend(node_loss::measure(namespace, engine).await?);
-            Ok(())
-        })
-        .await?;
-    }
+    // Kafka has no peer for this, because kafkajs does not always go on by itself.
+    in_namespace("node-loss", async |namespace| {
+        rows.extend(node_loss::measure(namespace, Engine::RabbitMq).await?);
+        Ok(())
+    })
+    .await?;
     Ok(rows)
 }

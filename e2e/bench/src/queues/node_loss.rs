@@ -15,7 +15,7 @@ use super::Engine;
 use crate::result::Row;
 
 /// The name in the results, and the queue.
-const TOOLS: [(&str, &str); 2] = [("orlop", "runtime"), ("amqplib or kafkajs", "plain")];
+const TOOLS: [(&str, &str); 2] = [("orlop", "runtime"), ("amqplib", "plain")];
 
 pub(super) async fn measure(namespace: &TestNamespace, engine: Engine) -> Result<Vec<Row>> {
     let (app, ledger) = start(namespace, engine).await?;
@@ -81,7 +81,6 @@ async fn start(namespace: &TestNamespace, engine: Engine) -> Result<(Value, JobL
             json!({"topology.kubernetes.io/zone": "zone-1"}),
         )
     });
-    // With more partitions, the others would hide the pause of one.
     let app = engine.application((3, 1), &queues, pools.into_iter().collect::<Result<_>>()?)?;
     namespace.start(&app).await?;
     let ledger = JobLedger::of(namespace).await?;
