@@ -10,7 +10,7 @@ use k8s_openapi::{
             EnvVarSource, HTTPGetAction, Lifecycle, LifecycleHandler, LocalObjectReference,
             ObjectFieldSelector, PodSecurityContext, PodSpec, PodTemplateSpec, Probe,
             ResourceRequirements, SeccompProfile, SecretKeySelector, SecurityContext, SleepAction,
-            Toleration, TopologySpreadConstraint, Volume,
+            Toleration, TopologySpreadConstraint, Volume, VolumeMount,
         },
         policy::v1::PodDisruptionBudgetSpec,
     },
@@ -237,6 +237,26 @@ pub(crate) fn restricted_container() -> SecurityContext {
             ..Capabilities::default()
         }),
         ..SecurityContext::default()
+    }
+}
+
+/// Container of one of Orlop's runtimes, without its image and its ports. `health_port` is the name of
+/// the port for the probes. The volume `config` is mounted at the directory of `config_path`.
+pub(crate) fn runtime_container(health_port: &str, config: &str, config_path: &str) -> Container {
+    let (directory, _) = split_path(config_path);
+    let mut security = restricted_container();
+    security.read_only_root_filesystem = Some(true);
+    Container {
+        readiness_probe: Some(http_probe("/readyz", health_port, 2, 2)),
+        liveness_probe: Some(http_probe("/healthz", health_port, 10, 6)),
+        security_context: Some(security),
+        volume_mounts: Some(vec![VolumeMount {
+            name: config.to_owned(),
+            mount_path: directory.to_owned(),
+            read_only: Some(true),
+            ..VolumeMount::default()
+        }]),
+        ..container()
     }
 }
 

@@ -4,7 +4,7 @@
 //! the revision, like the image, and an undone release restores it. A ConfigMap for each revision
 //! would have to be kept and deleted together with the revision.
 
-use k8s_openapi::api::core::v1::{Container, ContainerPort, Volume, VolumeMount};
+use k8s_openapi::api::core::v1::{Container, ContainerPort, Volume};
 use orlop_contract::{
     HEALTH_PORT,
     api::{self as contract, WithoutCache},
@@ -121,9 +121,6 @@ impl ShippedApi {
             protocol: Some("TCP".to_owned()),
             ..ContainerPort::default()
         };
-        let (directory, _) = pods::split_path(contract::CONFIG_PATH);
-        let mut security = pods::restricted_container();
-        security.read_only_root_filesystem = Some(true);
         Container {
             image: Some(self.image.clone()),
             // The Kafka runtime has several roles.
@@ -132,16 +129,7 @@ impl ShippedApi {
                 port(build::port_name(), contract::PORT),
                 port(HEALTH_PORT_NAME.to_owned(), HEALTH_PORT),
             ]),
-            readiness_probe: Some(pods::http_probe("/readyz", HEALTH_PORT_NAME, 2, 2)),
-            liveness_probe: Some(pods::http_probe("/healthz", HEALTH_PORT_NAME, 10, 6)),
-            security_context: Some(security),
-            volume_mounts: Some(vec![VolumeMount {
-                name: CONFIG_VOLUME.to_owned(),
-                mount_path: directory.to_owned(),
-                read_only: Some(true),
-                ..VolumeMount::default()
-            }]),
-            ..pods::container()
+            ..pods::runtime_container(HEALTH_PORT_NAME, CONFIG_VOLUME, contract::CONFIG_PATH)
         }
     }
 

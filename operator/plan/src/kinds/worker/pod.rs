@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::{
-    api::core::v1::{Container, ContainerPort, EnvVar, PodSpec, PodTemplateSpec, VolumeMount},
+    api::core::v1::{Container, ContainerPort, EnvVar, PodSpec, PodTemplateSpec},
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
 use orlop_contract::{
@@ -85,13 +85,12 @@ pub(super) fn template(
 }
 
 /// The container needs no pause before it stops, because no Service sends requests to a worker.
-fn container(pool: &ValidatedPool) -> Container {
+fn container(pool: &ValidatedPool, base: Container) -> Container {
     Container {
         name: pool.identity.component.clone(),
         image: Some(pool.image.clone()),
         resources: pool.resources.as_ref().and_then(pods::resources),
-        security_context: Some(pods::restricted_container()),
-        ..pods::container()
+        ..base
     }
 }
 
@@ -108,7 +107,8 @@ fn own_container(pool: &ValidatedPool, own: &OwnConsumer) -> Container {
     let container = Container {
         command: non_empty(own.command.clone()),
         args: non_empty(own.args.clone()),
-        ..container(pool)
+        security_context: Some(pods::restricted_container()),
+        ..container(pool, pods::container())
     };
     probes::probed_sidecar(container, &own.probes)
 }
@@ -152,9 +152,6 @@ fn runtime_bindings(pool: &ValidatedPool, pod_labels: &BTreeMap<String, String>)
 }
 
 fn runtime_container(pool: &ValidatedPool) -> Container {
-    let mut security = pods::restricted_container();
-    security.read_only_root_filesystem = Some(true);
-    let (directory, _) = pods::split_path(CONFIG_PATH);
     Container {
         // The Kafka runtime has several roles.
         args: pool.group.as_ref().map(|_| vec!["worker".to_owned()]),
@@ -164,16 +161,10 @@ fn runtime_container(pool: &ValidatedPool) -> Container {
             protocol: Some("TCP".to_owned()),
             ..ContainerPort::default()
         }]),
-        readiness_probe: Some(pods::http_probe("/readyz", HEALTH_PORT_NAME, 2, 2)),
-        liveness_probe: Some(pods::http_probe("/healthz", HEALTH_PORT_NAME, 10, 6)),
-        security_context: Some(security),
-        volume_mounts: Some(vec![VolumeMount {
-            name: CONFIG_VOLUME.to_owned(),
-            mount_path: directory.to_owned(),
-            read_only: Some(true),
-            ..VolumeMount::default()
-        }]),
-        ..container(pool)
+        ..container(
+            pool,
+            pods::runtime_container(HEALTH_PORT_NAME, CONFIG_VOLUME, CONFIG_PATH),
+        )
     }
 }
 
