@@ -39,6 +39,12 @@ pub struct Args {
     /// Addresses of a cluster's nodes: `host:port`, separated by commas.
     #[arg(long, env = api::REDIS_NODES)]
     pub redis_nodes: Option<String>,
+    /// URL of the cache itself, if `--redis-url` leads to a proxy.
+    #[arg(long, env = api::REDIS_DIRECT_URL, hide_env_values = true)]
+    pub redis_direct_url: Option<String>,
+    /// Certificates in PEM that are trusted for `rediss://` instead of the public ones.
+    #[arg(long, env = api::REDIS_CA, hide_env_values = true)]
+    pub redis_ca: Option<String>,
     /// URL of the broker: `amqp://user:password@host:port/vhost`.
     #[arg(long, env = api::AMQP_URL, hide_env_values = true)]
     pub amqp_url: Option<String>,
@@ -75,6 +81,7 @@ pub struct Addresses {
     pub database_read: Option<String>,
     pub redis_url: Option<String>,
     pub redis_nodes: Option<String>,
+    pub redis_ca: Option<String>,
     pub purge_url: Option<String>,
     pub purge_token: Option<String>,
     pub administrator: Option<Administrator>,
@@ -109,7 +116,8 @@ impl Args {
             health: self.listen_health,
             database: self.database_url.clone(),
             database_read: self.database_read_url.clone(),
-            redis_url: self.redis_url.clone(),
+            redis_url: self.redis_direct_url.clone().or(self.redis_url.clone()),
+            redis_ca: self.redis_ca.clone(),
             redis_nodes: self.redis_nodes.clone(),
             purge_url: self.purge_url.clone(),
             purge_token: self.purge_token.clone(),

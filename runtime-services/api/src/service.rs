@@ -290,10 +290,11 @@ fn create_cache(
 }
 
 fn cache_address(addresses: &Addresses) -> Result<Option<cache::Address>, cache::AddressError> {
-    cache::Address::parse(
+    let address = cache::Address::parse(
         addresses.redis_url.as_deref(),
         addresses.redis_nodes.as_deref(),
-    )
+    )?;
+    Ok(address.map(|address| address.trusting(addresses.redis_ca.as_deref())))
 }
 
 fn create_relay(

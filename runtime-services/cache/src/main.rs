@@ -13,6 +13,7 @@ mod args;
 mod backend;
 mod client;
 mod commands;
+mod directory;
 mod hot;
 mod id;
 mod metrics;
@@ -21,6 +22,7 @@ mod resp;
 mod server;
 mod settings;
 mod socket;
+mod tls;
 mod topology;
 mod warming;
 
@@ -65,7 +67,7 @@ async fn run(args: &Args, stop: CancellationToken) -> anyhow::Result<()> {
     tracing::info!(%address, %http_address, "listening");
 
     let (sender, seeds) = watch::channel(Vec::new());
-    let names = settings.nodes.clone();
+    let names = [&settings.servers.nodes[..], &settings.sentinels].concat();
     let control = Control {
         health,
         stop,

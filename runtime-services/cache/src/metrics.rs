@@ -1,9 +1,15 @@
 //! Metrics of the proxy. All series exist from the start.
 
+use std::time::{Duration, Instant};
+
+use orlop_contract::cache::Conflict;
 use prometheus_client::{
-    metrics::{counter::Counter, family::Family, gauge::Gauge},
-    registry::Registry,
+    metrics::{TypedMetric, counter::Counter, family::Family, gauge::Gauge},
+    registry::{Metric, Registry},
 };
+
+/// Time for which a conflict counts as recent. A job that runs every few minutes keeps it visible.
+const CONFLICT_TIME: Duration = Duration::from_mins(10);
 
 #[derive(Debug)]
 pub(crate) struct Metrics {
@@ -15,6 +21,16 @@ pub(crate) struct Metrics {
     pub(crate) failures: Failures,
     pub(crate) disconnects: Disconnects,
     pub(crate) levels: Levels,
+    /// In the order of [`Conflict::ALL`].
+    conflicts: [Conflicts; Conflict::ALL.len()],
+}
+
+/// Commands of one kind that a cluster cannot execute.
+#[derive(Debug)]
+struct Conflicts {
+    count: Counter,
+    is_recent: Gauge,
+    last: Option<Instant>,
 }
 
 /// Reads of keys that belong to a class.
@@ -43,6 +59,7 @@ pub(crate) struct Disconnects {
     pub(crate) slow: Counter,
     pub(crate) memory: Counter,
     pub(crate) subscription_lost: Counter,
+    pub(crate) server_lost: Counter,
 }
 
 #[derive(Debug)]
@@ -73,7 +90,16 @@ impl Metrics {
         let failure = family(registry, "failures", help, "reason");
         let help = "Clients that the proxy has disconnected";
         let disconnect = family(registry, "disconnects", help, "reason");
+        let help = "Commands that need a cache without shards";
+        let conflict = family(registry, "conflicts", help, "reason");
+        let help = "Whether a command has needed a cache without shards in the last ten minutes";
+        let recent = family(registry, "recent_conflicts", help, "reason");
         Self {
+            conflicts: Conflict::ALL.map(|it| Conflicts {
+                count: conflict(it.as_str()),
+                is_recent: recent(it.as_str()),
+                last: None,
+            }),
             commands,
             retries,
             invalidations,
@@ -96,8 +122,24 @@ impl Metrics {
                 slow: disconnect("Slow"),
                 memory: disconnect("Memory"),
                 subscription_lost: disconnect("SubscriptionLost"),
+                server_lost: disconnect("ServerLost"),
             },
             levels: Levels::register(registry),
+        }
+    }
+
+    pub(crate) fn note_conflict(&mut self, conflict: Conflict, now: Instant) {
+        let conflicts = &mut self.conflicts[conflict as usize];
+        conflicts.count.inc();
+        conflicts.last = Some(now);
+    }
+
+    pub(crate) fn update_conflicts(&self, now: Instant) {
+        for Conflicts {
+            is_recent, last, ..
+        } in &self.conflicts
+        {
+            is_recent.set(last.is_some_and(|last| now < last + CONFLICT_TIME).into());
         }
     }
 }
@@ -125,14 +167,17 @@ pub(crate) fn set(gauge: &Gauge, value: usize) {
     gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
 }
 
-/// Registers counters with one label. The result returns the counter of a value of the label.
-fn family(
+/// Registers series with one label. The result returns the series of a value of the label.
+fn family<M>(
     registry: &mut Registry,
     name: &str,
     help: &str,
     label: &'static str,
-) -> impl Fn(&'static str) -> Counter + use<> {
-    let family = Family::<[(&'static str, &'static str); 1], Counter>::default();
+) -> impl Fn(&'static str) -> M + use<M>
+where
+    M: Metric + TypedMetric + Clone + Default,
+{
+    let family = Family::<[(&'static str, &'static str); 1], M>::default();
     registry.register(name, help, family.clone());
     move |value| family.get_or_create(&[(label, value)]).clone()
 }

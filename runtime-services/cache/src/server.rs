@@ -22,7 +22,7 @@ use crate::{
     id::{Id, IdMap},
     metrics::{self, Metrics},
     settings::Settings,
-    socket::Socket,
+    socket::{Security, Socket},
     topology::SLOTS,
     warming::Warmer,
 };
@@ -141,7 +141,10 @@ impl Proxy {
                 self.is_acceptable = false;
                 return;
             };
-            match listener.accept().map(|(stream, _)| self.admit(stream)) {
+            match listener
+                .accept()
+                .map(|(stream, peer)| self.admit(stream, peer))
+            {
                 Ok(Ok(())) => self.has_accept_failed = false,
                 Ok(Err(error)) => tracing::debug!(%error, "failed to admit a client"),
                 Err(error) => {
@@ -155,13 +158,23 @@ impl Proxy {
         }
     }
 
-    fn admit(&mut self, mut stream: mio::net::TcpStream) -> io::Result<()> {
+    fn admit(&mut self, mut stream: mio::net::TcpStream, peer: SocketAddr) -> io::Result<()> {
         if self.clients.len() >= self.backend.settings.limits.clients {
             self.backend.metrics.disconnects.too_many.inc();
             return stream.write_all(b"-ERR max number of clients reached\r\n");
         }
         let id = self.backend.ids.next();
-        let socket = Socket::new(stream, &self.backend.registry, Token(id))?;
+        let own = stream.local_addr()?;
+        let security = self.backend.settings.tls.clone().map(|mut acceptor| {
+            // `kubectl port-forward` has its own encryption, and connects within the pod.
+            acceptor.allows_plaintext |= peer.ip() == own.ip() && own.ip().is_loopback();
+            Security::Undecided(acceptor)
+        });
+        let security = security.unwrap_or(Security::Plain);
+        let socket = Socket::new(stream, security, &self.backend.registry, Token(id))?;
+        self.backend
+            .directory
+            .add(id, [peer, own], self.backend.now);
         self.clients
             .insert(id, Client::new(id, socket, &self.backend));
         Ok(())
@@ -179,7 +192,7 @@ impl Proxy {
                 | Delivery::SubscriptionLost(id) => *id,
             };
             if let Some(client) = self.clients.get_mut(&id) {
-                client.deliver(delivery, &self.backend);
+                client.deliver(delivery, &mut self.backend);
                 schedule(&mut self.scheduled, id, client);
             } else if let Delivery::Outcome(ticket, outcome) = delivery {
                 self.warmer.deliver(ticket, outcome, &self.backend);
@@ -203,6 +216,7 @@ impl Proxy {
 
     fn close(&mut self, id: Id) {
         self.clients.remove(&id);
+        self.backend.directory.remove(id);
         self.backend.release(id);
     }
 

@@ -7,9 +7,17 @@ use std::{
     time::Duration,
 };
 
-use orlop_contract::cache::{CLASSES_MAX, CacheConfig, Limits, NearCache, PORT, Timeouts};
+use orlop_contract::{
+    cache::{
+        CLASSES_MAX, CacheConfig, DIRECT_AUTHORITY, DIRECT_URI, Limits, NearCache, PORT, SCHEMES,
+        Timeouts,
+    },
+    url::Url,
+};
 use orlop_telemetry::program::{ConfigFileError, read_config};
 use thiserror::Error;
+
+use crate::tls::{Acceptor, Connector};
 
 /// Largest timeout or age in the configuration: one day.
 const MILLIS_MAX: u64 = 86_400_000;
@@ -26,14 +34,19 @@ pub(crate) enum SettingsError {
     File(#[from] ConfigFileError),
     #[error("failed to read {}", path.display())]
     Binding { path: PathBuf, source: io::Error },
+    #[error("failed to set up TLS to the server")]
+    ServerTls(#[source] io::Error),
     #[error("failed to use the configuration: {0}")]
     Invalid(String),
 }
 
 pub(crate) struct Settings {
-    /// `host:port` of some nodes.
-    pub(crate) nodes: Vec<String>,
+    pub(crate) servers: Servers,
+    /// `host:port` of the Sentinels.
+    pub(crate) sentinels: Vec<String>,
+    /// Credentials of the clients.
     pub(crate) credentials: Option<Credentials>,
+    pub(crate) tls: Option<Acceptor>,
     pub(crate) near_cache: Option<NearCache>,
     pub(crate) limits: Limits,
     pub(crate) reply_timeout: Duration,
@@ -43,6 +56,15 @@ pub(crate) struct Settings {
     pub(crate) drain_time: Duration,
 }
 
+/// The way to the servers.
+pub(crate) struct Servers {
+    /// `host:port` of some nodes.
+    pub(crate) nodes: Vec<String>,
+    pub(crate) credentials: Option<Credentials>,
+    pub(crate) tls: Option<Connector>,
+}
+
+#[derive(Clone)]
 pub(crate) struct Credentials {
     pub(crate) username: String,
     pub(crate) password: String,
@@ -54,10 +76,21 @@ impl Settings {
         let config: CacheConfig = read_config(path)?;
         validate(&config).map_err(SettingsError::Invalid)?;
         let binding = Path::new(&config.binding_path);
-        let nodes = nodes(binding)?;
-        let username = entry(binding, "username")?.unwrap_or_else(|| "default".to_owned());
-        let credentials =
-            entry(binding, "password")?.map(|password| Credentials { username, password });
+        let username = entry(binding, "username")?.unwrap_or_default();
+        let credentials = entry(binding, "password")?.map(|it| Credentials::new(username, it));
+        let servers = match entry(binding, DIRECT_URI)? {
+            Some(url) => Servers::at(&url, entry(binding, DIRECT_AUTHORITY)?.as_deref())?,
+            None => Servers {
+                nodes: nodes(binding)?,
+                credentials: credentials.clone(),
+                tls: None,
+            },
+        };
+        let tls = config.tls.map(|tls| {
+            let path = PathBuf::from(tls.path);
+            let acceptor = Acceptor::read(&path, tls.allows_plaintext);
+            acceptor.map_err(|source| SettingsError::Binding { path, source })
+        });
         if credentials.is_none() && !address.ip().is_loopback() {
             return Err(SettingsError::Invalid(format!(
                 "the binding has no password, and {address} is open to other hosts; \
@@ -65,8 +98,10 @@ impl Settings {
             )));
         }
         Ok(Self {
-            nodes,
+            servers,
+            sentinels: config.sentinels,
             credentials,
+            tls: tls.transpose()?,
             near_cache: config.near_cache,
             limits: config.limits,
             reply_timeout: config.timeouts.reply_millis.into(),
@@ -78,7 +113,33 @@ impl Settings {
     }
 }
 
+impl Servers {
+    fn at(url: &str, authority: Option<&str>) -> Result<Self, SettingsError> {
+        let url = Url::parse(url, SCHEMES).ok_or_else(|| {
+            let form = "rediss://user:password@host:port";
+            SettingsError::Invalid(format!(
+                "bindingPath: {DIRECT_URI} is not written as {form}"
+            ))
+        })?;
+        let tls = url.has_tls.then(|| Connector::new(&url.host, authority));
+        Ok(Self {
+            nodes: vec![format!("{}:{}", url.host, url.port)],
+            credentials: url
+                .credentials
+                .map(|(user, password)| Credentials::new(user, password)),
+            tls: tls.transpose().map_err(SettingsError::ServerTls)?,
+        })
+    }
+}
+
 impl Credentials {
+    fn new(mut username: String, password: String) -> Self {
+        if username.is_empty() {
+            username.push_str("default");
+        }
+        Self { username, password }
+    }
+
     /// The duration does not depend on the position of the first wrong byte of the password.
     pub(crate) fn accepts(&self, username: &[u8], password: &[u8]) -> bool {
         let expected = self.password.as_bytes();

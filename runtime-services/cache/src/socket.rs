@@ -1,9 +1,14 @@
 //! A connection that never blocks, with its buffers.
 
-use std::io::{self, ErrorKind, Read as _, Write as _};
+use std::{
+    io::{self, ErrorKind, Read as _, Write as _},
+    net::Shutdown,
+};
 
 use bytes::{Buf as _, BytesMut};
 use mio::{Interest, Registry, Token, event::Event, net::TcpStream};
+
+use crate::tls::{Acceptor, Tls};
 
 /// Largest size of one read. It limits the work for one connection before the next one is served.
 pub(crate) const READ_BYTES: usize = 64 << 10;
@@ -11,8 +16,17 @@ pub(crate) const READ_BYTES: usize = 64 << 10;
 const KEPT_BYTES: usize = 4 * READ_BYTES;
 
 #[derive(Debug)]
+pub(crate) enum Security {
+    Plain,
+    /// The first bytes of the client decide.
+    Undecided(Acceptor),
+    Tls(Box<Tls>),
+}
+
+#[derive(Debug)]
 pub(crate) struct Socket {
-    pub(crate) stream: TcpStream,
+    stream: TcpStream,
+    security: Security,
     pub(crate) input: BytesMut,
     pub(crate) output: BytesMut,
     /// Events report only changes, so both states are kept until a call would block.
@@ -27,6 +41,7 @@ pub(crate) struct Socket {
 impl Socket {
     pub(crate) fn new(
         mut stream: TcpStream,
+        security: Security,
         registry: &Registry,
         token: Token,
     ) -> io::Result<Self> {
@@ -34,6 +49,7 @@ impl Socket {
         registry.register(&mut stream, token, Interest::READABLE | Interest::WRITABLE)?;
         Ok(Self {
             stream,
+            security,
             input: BytesMut::new(),
             output: BytesMut::new(),
             is_readable: false,
@@ -51,10 +67,14 @@ impl Socket {
 
     /// Reads once. The end of the stream is the error `UnexpectedEof`.
     pub(crate) fn read(&mut self, scratch: &mut [u8]) -> io::Result<()> {
+        if self.has_tls_ended() {
+            return Err(ErrorKind::UnexpectedEof.into());
+        }
         match self.stream.read(scratch) {
             Ok(0) => return Err(ErrorKind::UnexpectedEof.into()),
             Ok(length) => {
-                self.input.extend_from_slice(&scratch[..length]);
+                self.receive(&scratch[..length])?;
+                self.is_closed_by_peer |= self.has_tls_ended();
                 self.peak = self.peak.max(self.input.len());
                 // A short read has emptied the socket, which saves the call that would block.
                 self.is_readable = length == scratch.len() || self.is_closed_by_peer;
@@ -70,8 +90,16 @@ impl Socket {
     pub(crate) fn write(&mut self) -> io::Result<bool> {
         let before = self.output.len();
         self.peak = self.peak.max(before);
-        while self.is_writable && !self.output.is_empty() {
-            match self.stream.write(&self.output) {
+        while self.is_writable && self.has_output() {
+            let written = match &mut self.security {
+                Security::Tls(tls) => match tls.write(&mut self.output, &mut self.stream) {
+                    // The rest of the output waits for the handshake.
+                    Ok(()) => break,
+                    Err(error) => Err(error),
+                },
+                Security::Plain | Security::Undecided(_) => self.stream.write(&self.output),
+            };
+            match written {
                 Ok(0) => return Err(ErrorKind::WriteZero.into()),
                 Ok(length) if length == self.output.len() => self.output.clear(),
                 Ok(length) => self.output.advance(length),
@@ -81,6 +109,47 @@ impl Socket {
             }
         }
         Ok(self.output.len() < before)
+    }
+
+    pub(crate) fn has_output(&self) -> bool {
+        !self.output.is_empty() || matches!(&self.security, Security::Tls(tls) if tls.has_output())
+    }
+
+    /// Closes the own side.
+    pub(crate) fn end_output(&mut self) -> io::Result<()> {
+        if let Security::Tls(tls) = &mut self.security {
+            tls.end();
+            self.write()?;
+        }
+        self.stream.shutdown(Shutdown::Write)
+    }
+
+    fn has_tls_ended(&self) -> bool {
+        matches!(&self.security, Security::Tls(tls) if tls.has_ended)
+    }
+
+    fn receive(&mut self, bytes: &[u8]) -> io::Result<()> {
+        if let Security::Undecided(acceptor) = &self.security {
+            self.security = match acceptor.accept(bytes)? {
+                Some(tls) => Security::Tls(Box::new(tls)),
+                None if acceptor.allows_plaintext => Security::Plain,
+                None => {
+                    self.stream
+                        .write_all(b"-ERR this cache requires TLS; use rediss://\r\n")?;
+                    return Err(io::Error::other("the client does not use TLS"));
+                }
+            };
+        }
+        let Security::Tls(tls) = &mut self.security else {
+            self.input.extend_from_slice(bytes);
+            return Ok(());
+        };
+        let decrypted = tls.decrypt(bytes, &mut self.input);
+        if decrypted.is_err() {
+            // An alert tells the peer the cause. The connection ends whether or not it arrives.
+            drop(tls.write(&mut BytesMut::new(), &mut self.stream));
+        }
+        decrypted
     }
 
     /// Frees large buffers that are empty.

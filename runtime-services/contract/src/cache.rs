@@ -1,14 +1,25 @@
-//! Configuration of `orlop-cache`.
+//! Configuration of `orlop-cache`, and what else it shares with the operator and the API.
 
+pub mod cluster_nodes;
+
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::worker::Millis;
+use crate::{url::Schemes, worker::Millis};
 
 /// Path of the [`CacheConfig`], a JSON file.
 pub const CONFIG_PATH: &str = "/etc/orlop/cache/cache.json";
 
 /// Port on which the proxy serves clients.
 pub const PORT: u16 = 6379;
+
+/// Schemes of the URL of a cache.
+pub const SCHEMES: Schemes = [("redis", PORT), ("rediss", PORT)];
+
+/// Key of a binding with the URL of an external cache itself. `uri` can lead to a proxy instead.
+pub const DIRECT_URI: &str = "direct-uri";
+/// Key of a binding with the certificate of a private authority for [`DIRECT_URI`].
+pub const DIRECT_AUTHORITY: &str = "direct-ca.crt";
 
 /// Largest number of classes. A server compares each written key with each prefix.
 pub const CLASSES_MAX: usize = 64;
@@ -25,13 +36,49 @@ pub const HOT_KEYS_MAX: usize = 100;
 /// Longer keys are counted by their start.
 pub const HOT_KEY_BYTES_MAX: usize = 256;
 
+/// Gauge of the proxy that is 1 for ten minutes after a [`Conflict`], which is its label `reason`.
+pub const RECENT_CONFLICTS_METRIC: &str = "orlop_cache_recent_conflicts";
+
+/// A command that works on a plain server, but not on a cluster: one with keys of several slots,
+/// `SELECT` of another database than 0, or a script without keys that searches for keys.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[schemars(inline)]
+pub enum Conflict {
+    CrossSlot,
+    Database,
+    KeylessScript,
+}
+
+impl Conflict {
+    pub const ALL: [Self; 3] = [Self::CrossSlot, Self::Database, Self::KeylessScript];
+
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::CrossSlot => "CrossSlot",
+            Self::Database => "Database",
+            Self::KeylessScript => "KeylessScript",
+        }
+    }
+}
+
 /// Configuration of a proxy. Only `bindingPath` is required.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CacheConfig {
     /// Folder with the files of a binding: `nodes`, or `host` and `port`, and optionally `username`
-    /// and `password`. Clients authenticate with the same credentials.
+    /// and `password`. Clients authenticate with the same credentials. With the file
+    /// [`DIRECT_URI`], the proxy takes the server and its own credentials from that URL.
     pub binding_path: String,
+    /// `host:port` of Sentinels that watch one primary. A name can have several addresses. Absent:
+    /// each server that says that it is a primary is believed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sentinels: Vec<String>,
+    /// Absent: clients cannot use TLS.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tls: Option<Tls>,
     /// Absent: every read goes to a server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub near_cache: Option<NearCache>,
@@ -39,6 +86,17 @@ pub struct CacheConfig {
     pub limits: Limits,
     #[serde(default)]
     pub timeouts: Timeouts,
+}
+
+/// TLS for clients. It has the same port as connections without TLS.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Tls {
+    /// Folder with the files `tls.crt` and `tls.key`.
+    pub path: String,
+    /// Whether clients on other hosts may also connect without TLS.
+    #[serde(default)]
+    pub allows_plaintext: bool,
 }
 
 /// Replies that the proxy keeps in its memory.

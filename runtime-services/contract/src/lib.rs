@@ -11,6 +11,7 @@ pub mod kafka;
 pub mod postgres;
 pub mod queue;
 pub mod types;
+pub mod url;
 pub mod worker;
 
 pub use duration::Duration;

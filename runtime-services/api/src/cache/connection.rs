@@ -12,16 +12,17 @@ use std::{
     time::Duration,
 };
 
+use orlop_contract::cache::cluster_nodes;
 use redis::{
-    AsyncConnectionConfig, Cmd, ConnectionInfo, ErrorKind, IntoConnectionInfo as _, RedisError,
-    ServerErrorKind, Value,
+    Cmd, ErrorKind, RedisError, ServerErrorKind, Value,
     aio::{ConnectionLike as _, MultiplexedConnection},
-    cluster::ClusterClientBuilder,
     cluster_async::ClusterConnection,
     cluster_routing::{MultipleNodeRoutingInfo, RoutingInfo, SingleNodeRoutingInfo},
 };
 use thiserror::Error;
 use tokio::time::timeout;
+
+use super::address::Address;
 
 /// Number of consecutive failed commands after which no command is sent until a check succeeds. So
 /// a slow cache delays only a few requests.
@@ -34,16 +35,6 @@ const FAILED_CHECKS_MAX: u32 = 4;
 const FAILED_CHECKS_SUSPEND: u32 = 2;
 /// Timeout of a check. A later answer would extend the lease only a little.
 const CHECK: Duration = Duration::from_millis(250);
-/// Number of slots of a cluster.
-const SLOTS: u32 = 16_384;
-/// Timeout of an attempt to connect. The API serves requests during this time.
-const CONNECT: Duration = Duration::from_secs(2);
-
-#[derive(Debug, Error)]
-pub enum AddressError {
-    #[error("the URL of the cache is not valid")]
-    Url(#[source] RedisError),
-}
 
 /// Reason why a command has no reply.
 #[derive(Debug, Error)]
@@ -61,13 +52,6 @@ pub(crate) enum CallError {
     InvalidReply,
 }
 
-/// Addresses of the cache.
-#[derive(Clone, Debug)]
-pub struct Address {
-    /// One server, or any nodes of a cluster.
-    nodes: Vec<ConnectionInfo>,
-}
-
 /// Connection of this process, which all requests share.
 #[derive(Debug)]
 pub(crate) struct Connection {
@@ -80,44 +64,9 @@ pub(crate) struct Connection {
 }
 
 #[derive(Clone)]
-enum Client {
+pub(super) enum Client {
     Single(MultiplexedConnection),
     Cluster(ClusterConnection),
-}
-
-impl Address {
-    /// Parses the URL `redis://user:password@host:port` and the nodes `host:port,host:port`, which
-    /// use the credentials of the URL. Returns `None` if neither is given.
-    ///
-    /// # Errors
-    /// If one of them is not valid.
-    pub fn parse(url: Option<&str>, nodes: Option<&str>) -> Result<Option<Self>, AddressError> {
-        let base = url
-            .map(redis::IntoConnectionInfo::into_connection_info)
-            .transpose()
-            .map_err(AddressError::Url)?;
-        let nodes: Vec<&str> = nodes
-            .unwrap_or_default()
-            .split(',')
-            .map(str::trim)
-            .filter(|node| !node.is_empty())
-            .collect();
-        if nodes.is_empty() {
-            return Ok(base.map(|base| Self { nodes: vec![base] }));
-        }
-        let nodes = nodes
-            .into_iter()
-            .map(|node| {
-                let info = format!("redis://{node}").into_connection_info()?;
-                Ok(match &base {
-                    Some(base) => base.clone().set_addr(info.addr().clone()),
-                    None => info,
-                })
-            })
-            .collect::<Result<_, _>>()
-            .map_err(AddressError::Url)?;
-        Ok(Some(Self { nodes }))
-    }
 }
 
 impl Connection {
@@ -306,49 +255,6 @@ impl Roles {
     }
 }
 
-impl Address {
-    async fn connect(&self) -> Result<Client, CallError> {
-        let mut last = CallError::Suspended;
-        for node in &self.nodes {
-            match timeout(CONNECT, self.connect_to(node)).await {
-                Ok(Ok(client)) => return Ok(client),
-                Ok(Err(error)) => last = CallError::Failed(error),
-                Err(_) => last = CallError::Timeout,
-            }
-        }
-        Err(last)
-    }
-
-    async fn connect_to(&self, node: &ConnectionInfo) -> Result<Client, RedisError> {
-        let config = AsyncConnectionConfig::new()
-            .set_connection_timeout(Some(CONNECT))
-            // Callers set the timeout of each command.
-            .set_response_timeout(None);
-        let mut single = redis::Client::open(node.clone())?
-            .get_multiplexed_async_connection_with_config(&config)
-            .await?;
-        let mut slots = redis::cmd("CLUSTER");
-        let reply = single.req_packed_command(slots.arg("SLOTS")).await;
-        match reply.and_then(Value::extract_error) {
-            Ok(_) => {}
-            // The server is not part of a cluster.
-            Err(error) if matches!(error.kind(), ErrorKind::Server(_)) => {
-                return Ok(Client::Single(single));
-            }
-            Err(error) => return Err(error),
-        }
-        let client = ClusterClientBuilder::new(self.nodes.iter().cloned())
-            .connection_timeout(CONNECT)
-            .response_timeout(CONNECT)
-            // Enough to follow a moved slot. After other failures rows are read from the database.
-            .retries(2)
-            .min_retry_wait(5)
-            .max_retry_wait(50)
-            .build()?;
-        client.get_async_connection().await.map(Client::Cluster)
-    }
-}
-
 impl Client {
     /// Returns the number of primaries, or `None` if some slots of a cluster have no owner.
     async fn primaries(self) -> Result<Option<usize>, RedisError> {
@@ -367,7 +273,7 @@ impl Client {
             covered += last.saturating_sub(first) + 1;
             primaries.insert(primary);
         }
-        Ok((covered == SLOTS).then_some(primaries.len()))
+        Ok((covered == u32::from(cluster_nodes::SLOTS)).then_some(primaries.len()))
     }
 
     async fn send(&mut self, command: &Cmd) -> Result<Value, RedisError> {
@@ -388,17 +294,14 @@ impl std::fmt::Debug for Client {
     }
 }
 
-/// Parses a reply to `ROLE` or `CLUSTER NODES`. The latter has one line for each node, with its
-/// flags in the third column. The node that has replied has the flag `myself`.
-fn is_primary(reply: &Value) -> bool {
+/// Parses a reply to `ROLE` or `CLUSTER NODES`.
+pub(super) fn is_primary(reply: &Value) -> bool {
     if let Value::Array(parts) = reply {
         return matches!(parts.first(), Some(Value::BulkString(role)) if role == b"master");
     }
     let text: String = redis::from_redis_value_ref(reply).unwrap_or_default();
-    text.lines()
-        .filter_map(|line| line.split(' ').nth(2))
-        .find(|flags| flags.split(',').any(|flag| flag == "myself"))
-        .is_some_and(|flags| flags.split(',').any(|flag| flag == "master"))
+    let lines = cluster_nodes::parse(&text).unwrap_or_default();
+    lines.iter().any(|it| it.has("myself") && it.has("master"))
 }
 
 /// Returns the first and last slot, and host and port of their primary. Further values are
@@ -432,39 +335,6 @@ fn classify(error: RedisError) -> CallError {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn hosts(address: &Address) -> Vec<String> {
-        address
-            .nodes
-            .iter()
-            .map(|node| node.addr().to_string())
-            .collect()
-    }
-
-    #[test]
-    fn nodes_use_the_credentials_of_the_url() {
-        let address = Address::parse(
-            Some("redis://app:secret@cache:6379"),
-            Some("cache-0:6379, cache-1:6380"),
-        )
-        .unwrap()
-        .unwrap();
-        assert_eq!(hosts(&address), ["cache-0:6379", "cache-1:6380"]);
-        for node in &address.nodes {
-            assert_eq!(node.redis_settings().username(), Some("app"));
-            assert_eq!(node.redis_settings().password(), Some("secret"));
-        }
-    }
-
-    #[test]
-    fn the_list_of_nodes_is_optional() {
-        let address = Address::parse(Some("redis://cache:7000"), None)
-            .unwrap()
-            .unwrap();
-        assert_eq!(hosts(&address), ["cache:7000"]);
-        assert!(Address::parse(None, Some("")).unwrap().is_none());
-        assert!(Address::parse(Some("cache"), None).is_err());
-    }
 
     #[test]
     fn a_primary_that_became_a_replica_is_detected() {

@@ -61,6 +61,7 @@
 //! **If the database is not available**, the last known rows are returned and marked as unverified.
 //! No process that needs the same database can complete a write during this time.
 
+mod address;
 mod connection;
 mod invalidation;
 mod load;
@@ -84,7 +85,7 @@ use protocol::Layout;
 use script::{Operation, Reply, Script, Token};
 use status::LocalStatus;
 
-pub use connection::{Address, AddressError};
+pub use address::{Address, AddressError};
 pub use invalidation::Invalidation;
 pub use metrics::Metrics;
 pub use row::{Bypass, Key, Lookup, Row};

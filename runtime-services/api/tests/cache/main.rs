@@ -275,6 +275,35 @@ async fn a_promoted_replica_without_the_last_writes_returns_no_old_row() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs postgresql and redis-server"]
+async fn the_primary_is_found_among_nodes_without_shards_also_after_a_failover() {
+    let (postgres, first, second) = (
+        Postgres::start().await,
+        Redis::start().await,
+        Redis::start().await,
+    );
+    prepare(&postgres).await;
+    first.follow(Some(&second)).await;
+    let nodes = [&first, &second]
+        .map(|it| it.url().replace("redis://", ""))
+        .join(",");
+    let address = || Address::parse(None, Some(&nodes)).unwrap();
+    let processes = [
+        Process::with(&postgres, address()),
+        Process::with(&postgres, address()),
+    ];
+    processes[0].until_hit().await;
+    let (history, stop) = (Arc::new(History::default()), CancellationToken::new());
+    let tasks = history.start(&processes, &stop);
+    history.continue_for(50, 200).await;
+    first.follow(None).await;
+    history.continue_for(20, 0).await;
+    second.follow(Some(&first)).await;
+    history.continue_for(50, 200).await;
+    finish(tasks, stop).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs postgresql and redis-server"]
 async fn a_cache_that_does_not_answer_delays_reads_only_briefly() {
     let (postgres, redis) = (Postgres::start().await, Redis::start().await);
     prepare(&postgres).await;

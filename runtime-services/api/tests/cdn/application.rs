@@ -178,6 +178,7 @@ impl Api {
             database_read: None,
             redis_url: None,
             redis_nodes: None,
+            redis_ca: None,
             purge_url: cdn.map(|cdn| format!("http://{cdn}/purge")),
             administrator: None,
             purge_token: cdn.map(|_| "token\n".to_owned()),

@@ -97,6 +97,7 @@ impl TestServer {
             database_read: standbys.map(str::to_owned),
             redis_url: redis.map(Redis::url),
             redis_nodes: None,
+            redis_ca: None,
             // No broker listens there, so events stay in the outbox.
             purge_url: None,
             purge_token: None,

@@ -31,6 +31,18 @@ impl Redis {
         format!("redis://127.0.0.1:{}", self.port)
     }
 
+    /// Makes the server a replica of another one, or a primary.
+    pub(crate) async fn follow(&self, primary: Option<&Self>) {
+        let client = ::redis::Client::open(self.url()).unwrap();
+        let mut connection = client.get_multiplexed_async_connection().await.unwrap();
+        let mut command = ::redis::cmd("REPLICAOF");
+        match primary {
+            Some(primary) => command.arg("127.0.0.1").arg(primary.port),
+            None => command.arg("NO").arg("ONE"),
+        };
+        command.exec_async(&mut connection).await.unwrap();
+    }
+
     pub(crate) fn kill(&mut self) {
         self.process = None;
     }

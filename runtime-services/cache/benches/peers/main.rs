@@ -1,7 +1,7 @@
-//! `cargo xtask bench cache`: the proxy beside nutcracker, Envoy and a direct connection.
+//! `cargo xtask bench cache`: the proxy beside HAProxy, nutcracker, Envoy and a direct connection.
 //!
-//! nutcracker cannot follow a cluster, so all use one node that has all slots. The contestants take
-//! turns in short runs, and each figure is the median of the rounds.
+//! All use one server without cluster mode. Orlop's proxy finds it through a Sentinel, as with `mode:
+//! Replicated`. The contestants take turns in short runs, and each figure is the median of the rounds.
 
 #![allow(clippy::unwrap_used)]
 
@@ -30,7 +30,7 @@ use support::{
     until,
 };
 
-/// Variables for a shorter or longer benchmark. With the defaults it takes three and a half minutes.
+/// Variables for a shorter or longer benchmark. With the defaults it takes four minutes.
 const ROUNDS: (&str, usize) = ("ORLOP_BENCH_ROUNDS", 5);
 const RUN_MILLIS: (&str, usize) = ("ORLOP_BENCH_RUN_MILLIS", 500);
 const NETWORK_DELAY: Duration = Duration::from_millis(1);
@@ -43,14 +43,23 @@ struct Run {
     rate: f64,
 }
 
+const CONTESTANTS: [&str; 6] = [
+    "direct",
+    "HAProxy",
+    "nutcracker",
+    "Envoy",
+    "orlop",
+    "with near cache",
+];
+/// Positions in [`CONTESTANTS`].
+const DIRECT: usize = 0;
+const HAPROXY: usize = 1;
+const PLAIN: usize = 4;
+const NEAR: usize = 5;
+
 /// One run of each contestant.
 struct Round {
-    direct: Run,
-    nutcracker: Run,
-    envoy: Run,
-    /// The proxy without its near cache.
-    plain: Run,
-    near: Run,
+    runs: [Run; CONTESTANTS.len()],
     /// Requests that the near cache has answered.
     hits: f64,
 }
@@ -64,11 +73,7 @@ fn main() {
     let envoy = envoy::program();
     let version = Command::new(&envoy).arg("--version").output().unwrap();
     println!("{}", String::from_utf8_lossy(&version.stdout).trim());
-    let server = Server::start(true);
-    server.run("CLUSTER ADDSLOTSRANGE 0 16383");
-    until("the node serves", || {
-        server.ask("CLUSTER INFO").contains("cluster_state:ok")
-    });
+    let server = Server::standalone();
     load::store_keys(server.address);
     let load = |writes, is_zipf, connections, pipeline| Load {
         writes,
@@ -80,11 +85,11 @@ fn main() {
     let loads =
         kinds.map(|(writes, is_zipf)| [1, 16].map(|depth| load(writes, is_zipf, 50, depth)));
     let local = measure(&server, server.address, &envoy, loads.as_flattened());
-    let title = "CPU time of one request in µs, on loopback";
-    tables::contestants(title, &local, 2, |run| run.cpu_micros);
-    tables::hits(&local);
-    let title = "Requests per second, on loopback";
-    tables::contestants(title, &local, 0, |run| run.rate);
+    tables::contestants("requests on loopback", &local, "/s", |run| run.rate);
+    tables::ratios("ratios on loopback", &local);
+    tables::contestants("CPU time of one request", &local, "ns", |run| {
+        run.cpu_micros * 1e3
+    });
 
     let loads = [
         load(0, true, 50, 1),
@@ -96,32 +101,47 @@ fn main() {
     ];
     let delayed = delay::start(server.address, NETWORK_DELAY);
     let remote = measure(&server, delayed, &envoy, &loads);
-    let title = "Requests per second, with 1 ms to the server";
-    tables::contestants(title, &remote, 0, |run| run.rate);
+    tables::contestants("requests with 1 ms to the server", &remote, "/s", |run| {
+        run.rate
+    });
+    tables::ratios("ratios with 1 ms to the server", &remote);
 }
 
 fn measure(server: &Server, address: SocketAddr, envoy: &Path, loads: &[Load]) -> Vec<Measurement> {
-    let mut peers = [nutcracker(address), envoy::start(envoy, address)];
+    let mut peers = [
+        haproxy(address),
+        nutcracker(address),
+        envoy::start(envoy, address),
+    ];
     for (process, address) in &mut peers {
         until("the other proxy listens", || {
             assert!(!process.has_ended());
             TcpStream::connect_timeout(address, DEADLINE).is_ok()
         });
     }
-    let [nutcracker, envoy] = peers;
-    let plain = Proxy::start(address, json!({}));
-    let near = Proxy::start(address, near_cache(1000));
+    let sentinel = Server::sentinel(address, 1);
+    let [plain, near] = [json!({}), near_cache(1000)].map(|mut config| {
+        config["sentinels"] = json!([sentinel.address]);
+        Proxy::start(address, config)
+    });
+    let [haproxy, nutcracker, envoy] = peers
+        .each_ref()
+        .map(|(process, address)| (process, *address));
+    let contestants = [
+        (&server.process, address),
+        haproxy,
+        nutcracker,
+        envoy,
+        (&plain.process, plain.address),
+        (&near.process, near.address),
+    ];
     let results = loads.iter().map(|load| {
         load::read_keys(near.address);
         let sequence = Sequence::new(*load);
         let rounds = (0..number(ROUNDS.0, ROUNDS.1)).map(|_| {
             let hits = near.reads("Hit");
             Round {
-                direct: run(&sequence, &server.process, address),
-                nutcracker: run(&sequence, &nutcracker.0, nutcracker.1),
-                envoy: run(&sequence, &envoy.0, envoy.1),
-                plain: run(&sequence, &plain.process, plain.address),
-                near: run(&sequence, &near.process, near.address),
+                runs: contestants.map(|(process, address)| run(&sequence, process, address)),
                 hits: u32::try_from(near.reads("Hit") - hits).unwrap().into(),
             }
         });
@@ -144,6 +164,26 @@ fn run(sequence: &Sequence, process: &Process, address: SocketAddr) -> Run {
         rate: requests / start.elapsed().as_secs_f64(),
         cpu_micros: cpu_time(process).saturating_sub(cpu).as_secs_f64() * 1e6 / requests,
     }
+}
+
+/// The usual way to one address for a primary: TCP mode, with a check of the role. It has one thread, as
+/// the other proxies have.
+fn haproxy(server: SocketAddr) -> (Process, SocketAddr) {
+    let (directory, address) = (
+        Directory::new(),
+        SocketAddr::from(([127, 0, 0, 1], free_port())),
+    );
+    let config = format!(
+        "global\n nbthread 1\n maxconn 400\nlisten cache\n mode tcp\n bind {address}\n timeout connect 60s\n timeout client 60s\n \
+         timeout server 60s\n option tcp-check\n tcp-check send \"AUTH {PASSWORD}\\r\\nROLE\\r\\n\"\n \
+         tcp-check expect string master\n server primary {server} check inter 1s\n"
+    );
+    fs::write(directory.0.join("haproxy.cfg"), config).unwrap();
+    let mut command = Command::new("/usr/sbin/haproxy");
+    (
+        Process::start(command.args(["-db", "-f", "haproxy.cfg"]), directory),
+        address,
+    )
 }
 
 fn nutcracker(server: SocketAddr) -> (Process, SocketAddr) {

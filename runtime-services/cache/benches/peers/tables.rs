@@ -1,83 +1,59 @@
-//! The Markdown tables of `docs/cache-proxy.md`.
+//! The figures of the benchmark, as the rows from which `cargo xtask bench` makes its tables.
 //!
 //! Each figure is the median of the rounds. A ratio is taken within each round.
 
-use crate::{Measurement, Round, Run, load::Load};
+use std::{fs::OpenOptions, io::Write as _};
 
-const LOAD: [&str; 4] = ["requests", "keys", "connections", "pipeline"];
+use serde_json::json;
 
-/// Prints one figure of all contestants.
-pub(crate) fn contestants(title: &str, all: &[Measurement], digits: usize, figure: fn(Run) -> f64) {
-    let columns = [
-        "direct",
-        "nutcracker",
-        "Envoy",
-        "orlop-cache",
-        "with near cache",
-        "orlop-cache / Envoy",
-    ];
-    header(&format!("{title}, with the ratio to nutcracker"), &columns);
+use crate::{CONTESTANTS, DIRECT, HAPROXY, Measurement, NEAR, PLAIN, Round, Run};
+
+/// Records one figure of all contestants.
+pub(crate) fn contestants(case: &str, all: &[Measurement], unit: &str, figure: fn(Run) -> f64) {
     for it in all {
-        let with_ratio = |run: fn(&Round) -> Run| {
-            let value = it.median(|round| figure(run(round)));
-            let ratio = it.median(|round| figure(run(round)) / figure(round.nutcracker));
-            format!("{value:.digits$} ({ratio:.2})")
+        for (at, party) in CONTESTANTS.iter().enumerate() {
+            it.record(case, party, unit, |round| figure(round.runs[at]));
+        }
+    }
+}
+
+/// Records the ratios of the rates. The share of hits shows whether reads came from the near cache.
+pub(crate) fn ratios(case: &str, all: &[Measurement]) {
+    for it in all {
+        let ratio = |one: usize, other: usize| {
+            move |round: &Round| 100.0 * round.runs[one].rate / round.runs[other].rate
         };
-        let nutcracker = it.median(|round| figure(round.nutcracker));
-        let to_envoy = it.median(|round| figure(round.plain) / figure(round.envoy));
-        let cells = [
-            with_ratio(|round| round.direct),
-            format!("{nutcracker:.digits$}"),
-            with_ratio(|round| round.envoy),
-            with_ratio(|round| round.plain),
-            with_ratio(|round| round.near),
-            format!("{to_envoy:.2}"),
-        ];
-        row(it.load, &cells);
+        it.record(case, "orlop / HAProxy", "%", ratio(PLAIN, HAPROXY));
+        it.record(case, "near cache / direct", "%", ratio(NEAR, DIRECT));
+        it.record(case, "hits", "%", |round| {
+            100.0 * round.hits / round.runs[NEAR].requests
+        });
     }
-}
-
-/// Prints the cost of reads from the near cache. The share of hits shows whether they were such reads.
-pub(crate) fn hits(all: &[Measurement]) {
-    header(
-        "CPU time of one read in µs, on the server and in the near cache",
-        &["server", "near cache", "near cache / server", "hits"],
-    );
-    for it in all.iter().filter(|it| it.load.writes == 0) {
-        let figures = [
-            it.median(|round| round.direct.cpu_micros),
-            it.median(|round| round.near.cpu_micros),
-            it.median(|round| round.near.cpu_micros / round.direct.cpu_micros),
-        ];
-        let mut cells = figures.map(|figure| format!("{figure:.2}")).to_vec();
-        let share = it.median(|round| round.hits / round.near.requests);
-        cells.push(format!("{:.1} %", share * 100.0));
-        row(it.load, &cells);
-    }
-}
-
-fn header(title: &str, columns: &[&str]) {
-    let names = [&LOAD, columns].concat();
-    let numbers = "---:|".repeat(names.len() - 2);
-    println!("\n{title}:\n\n| {} |", names.join(" | "));
-    println!("|---|---|{numbers}");
-}
-
-fn row(load: Load, cells: &[String]) {
-    let requests = match load.writes {
-        0 => "GET".to_owned(),
-        100 => "SET".to_owned(),
-        writes => format!("{writes} % SET"),
-    };
-    let keys = if load.is_zipf { "Zipf" } else { "uniform" };
-    let (connections, pipeline, cells) = (load.connections, load.pipeline, cells.join(" | "));
-    println!("| {requests} | {keys} | {connections} | {pipeline} | {cells} |");
 }
 
 impl Measurement {
-    fn median(&self, figure: impl Fn(&Round) -> f64) -> f64 {
+    fn record(&self, case: &str, party: &str, unit: &str, figure: impl Fn(&Round) -> f64) {
         let mut values: Vec<_> = self.rounds.iter().map(figure).collect();
         values.sort_by(f64::total_cmp);
-        values[values.len() / 2]
+        let load = self.load;
+        let requests = match load.writes {
+            0 => "GET".to_owned(),
+            100 => "SET".to_owned(),
+            writes => format!("{writes} % SET"),
+        };
+        let keys = if load.is_zipf { "Zipf" } else { "uniform" };
+        let metric = format!(
+            "{requests}, {keys}, {} connections, pipeline {}",
+            load.connections, load.pipeline
+        );
+        let value = values[values.len() / 2].round();
+        let row =
+            json!({"party": party, "case": case, "metric": metric, "value": value, "unit": unit});
+        match std::env::var_os("ORLOP_BENCH_ROWS") {
+            Some(path) => {
+                writeln!(OpenOptions::new().append(true).open(path).unwrap(), "{row}").unwrap();
+            }
+            None => println!("{row}"),
+        }
     }
 }

@@ -105,7 +105,7 @@ impl Backend {
         slot: u16,
     ) -> Option<Id> {
         let node = self.topology.slot(slot).owner?;
-        let link = self.shared_link(node, read.protocol).ok()?;
+        let link = self.shared_link(node, read.protocol.session()).ok()?;
         // A server reports an expired key only when it deletes the key, which can be much later.
         let mut life = BytesMut::with_capacity(read.key.len() + 32);
         life.extend_from_slice(b"*2\r\n$4\r\nPTTL\r\n");

@@ -13,7 +13,7 @@ use super::Ticket;
 use crate::{
     id::Id,
     near::Written,
-    resp::{Protocol, ProtocolError, Scanner},
+    resp::{ProtocolError, Scanner, Session},
     socket::Socket,
 };
 
@@ -33,6 +33,8 @@ pub(super) enum LinkError {
     OldServer,
     #[error("the server does not answer")]
     Silent,
+    #[error("another node has become the primary")]
+    Replaced,
     #[error("the connection is no longer needed")]
     Unused,
 }
@@ -51,13 +53,17 @@ pub(super) enum Role {
 pub(super) struct Link {
     pub(super) node: Id,
     pub(super) role: Role,
-    pub(super) protocol: Protocol,
+    pub(super) session: Session,
     pub(super) socket: Socket,
     pub(super) scanner: Scanner,
     pub(super) pending: VecDeque<Pending>,
     /// Scripts that were loaded on this link.
     pub(super) scripts: HashSet<Id>,
-    /// Requests that wait for the reply to `HELLO`. `None` after that reply.
+    /// Number of channels and patterns of a subscription link, and that of its shard channels.
+    pub(super) subscriptions: [usize; 2],
+    /// Number of outstanding replies to `HELLO` and `SELECT`, with which a link begins.
+    greetings: usize,
+    /// Requests that wait for these replies. `None` afterwards.
     held: Option<BytesMut>,
     /// Size of all requests so far, without `HELLO`.
     queued_bytes: u64,
@@ -96,26 +102,29 @@ pub(super) struct Sent {
     pub(super) slot: u16,
     pub(super) is_write: bool,
     pub(super) may_block: bool,
+    pub(super) is_transaction: bool,
     pub(super) written: Written,
 }
 
 impl Link {
-    /// The output of the socket contains `HELLO`.
+    /// The output of the socket contains `HELLO`, and `SELECT` for another database than 0.
     pub(super) fn new(
         node: Id,
         role: Role,
-        protocol: Protocol,
+        session: Session,
         socket: Socket,
         now: Instant,
     ) -> Self {
         Self {
             node,
             role,
-            protocol,
+            session,
             socket,
             scanner: Scanner::default(),
             pending: VecDeque::new(),
             scripts: HashSet::new(),
+            subscriptions: [0; 2],
+            greetings: 1 + usize::from(session.database != 0),
             held: Some(BytesMut::new()),
             queued_bytes: 0,
             heard: now,
@@ -126,11 +135,13 @@ impl Link {
         self.held.is_none()
     }
 
-    /// Releases the requests after the server has accepted the credentials and the protocol.
+    /// Releases the requests after the server has accepted the credentials and the session.
     pub(super) fn greeted(&mut self) {
-        self.socket
-            .output
-            .unsplit(self.held.take().unwrap_or_default());
+        self.greetings -= 1;
+        if self.greetings == 0 {
+            let held = self.held.take().unwrap_or_default();
+            self.socket.output.unsplit(held);
+        }
     }
 
     pub(super) fn push(

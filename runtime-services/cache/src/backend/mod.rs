@@ -2,6 +2,7 @@
 //!
 //! A client passes a [`Call`] with a [`Ticket`], and later gets one [`Delivery`] for the ticket.
 
+mod connect;
 mod fill;
 mod link;
 mod monitor;
@@ -10,7 +11,7 @@ mod refusal;
 mod scripts;
 
 use std::{
-    io, mem,
+    mem,
     net::SocketAddr,
     rc::Rc,
     time::{Duration, Instant},
@@ -19,25 +20,24 @@ use std::{
 use bytes::Bytes;
 pub(crate) use fill::NearRead;
 use link::{Link, LinkError, Purpose, Role, Sent};
-use mio::{Registry, Token, net::TcpStream};
+use mio::Registry;
 pub(crate) use refusal::Refusal;
 pub(crate) use scripts::Script;
 use scripts::{SCRIPTS_MAX, Scripts};
 
 use crate::{
     commands::Commands,
+    directory::Directory,
     hot::HotKeys,
     id::{Id, IdMap, Ids},
     metrics::Metrics,
     near::{NearCache, Written},
-    resp::{self, Protocol},
+    resp::Session,
     settings::Settings,
-    socket::{READ_BYTES, Socket},
+    socket::READ_BYTES,
     topology::Topology,
 };
 
-/// Pause after a failed connection to a node.
-const RECONNECT_PAUSE: Duration = Duration::from_millis(100);
 /// Follows each command on a subscription link. The number of confirmations varies, and the reply
 /// to this request marks their end.
 const END_MARK: &[u8] = b"*2\r\n$4\r\nPING\r\n$5\r\norlop\r\n";
@@ -71,6 +71,8 @@ pub(crate) struct Call {
 pub(crate) enum Channel {
     #[default]
     Shared,
+    /// For a command that must not wait behind those of other clients.
+    Urgent,
     Blocking,
     Watch,
     /// The link on which `WATCH` was sent, and no other.
@@ -91,9 +93,18 @@ pub(crate) enum Delivery {
 
 #[derive(Clone, Debug)]
 pub(crate) enum Outcome {
-    /// The reply, or the error for a write whose result is unknown.
     Reply(Bytes),
+    /// The error for a write whose result is unknown.
+    Unknown(Bytes),
     Refused(Refusal),
+}
+
+/// The program of a server, as its reply to `HELLO` names it.
+#[derive(Clone, Debug)]
+pub(crate) struct Product {
+    /// `valkey` or `redis`.
+    pub(crate) name: String,
+    pub(crate) version: String,
 }
 
 pub(crate) struct Backend {
@@ -105,8 +116,11 @@ pub(crate) struct Backend {
     pub(crate) scripts: Scripts,
     pub(crate) hot: HotKeys,
     pub(crate) deliveries: Vec<Delivery>,
-    /// Version of a server. `None` until the commands are known.
-    pub(crate) version: Option<String>,
+    pub(crate) directory: Directory,
+    /// `None` until the commands are known.
+    pub(crate) product: Option<Product>,
+    /// Number of databases that the server is known to have.
+    pub(crate) databases: u32,
     /// Updated after each read from a socket, so it is never earlier than a request.
     pub(crate) now: Instant,
     pub(crate) started: Instant,
@@ -122,8 +136,10 @@ pub(crate) struct Backend {
     /// Links with new output.
     unflushed: Vec<Id>,
     fills: IdMap<fill::Fill>,
-    /// Version in the last reply to `HELLO`.
-    greeted_version: String,
+    /// From the last reply to `HELLO`.
+    greeted_product: Option<Product>,
+    /// Last time at which Sentinels or replicas have confirmed a primary.
+    witnessed: Instant,
     max_age: Duration,
 }
 
@@ -133,14 +149,16 @@ impl Backend {
         Self {
             near: near.map(NearCache::new).unwrap_or_default(),
             max_age: near.map_or(Duration::MAX, |near| near.max_age_millis.into()),
+            topology: Topology::new(!settings.sentinels.is_empty()),
             settings,
             metrics,
             commands: Commands::local(),
-            topology: Topology::new(),
             scripts: Scripts::default(),
             hot: HotKeys::new(Instant::now()),
             deliveries: Vec::new(),
-            version: None,
+            directory: Directory::default(),
+            product: None,
+            databases: 1,
             now: Instant::now(),
             started: Instant::now(),
             scratch: vec![0; READ_BYTES].into(),
@@ -151,7 +169,8 @@ impl Backend {
             private: IdMap::default(),
             unflushed: Vec::new(),
             fills: IdMap::default(),
-            greeted_version: String::new(),
+            greeted_product: None,
+            witnessed: Instant::now(),
         }
     }
 
@@ -159,7 +178,7 @@ impl Backend {
     pub(crate) fn send(
         &mut self,
         ticket: Ticket,
-        protocol: Protocol,
+        session: Session,
         call: &Call,
         ask: Option<SocketAddr>,
     ) -> Result<Id, Refusal> {
@@ -169,12 +188,16 @@ impl Backend {
             None => self.owner(slot)?,
         };
         let id = match call.channel {
-            Channel::Shared => self.shared_link(node, protocol)?,
+            Channel::Shared => self.shared_link(node, session)?,
+            Channel::Urgent => {
+                let session = session.protocol.session();
+                self.private_link(node, Role::Private(ticket.client), session)?
+            }
             Channel::Blocking | Channel::Watch => {
-                self.private_link(node, Role::Private(ticket.client), protocol)?
+                self.private_link(node, Role::Private(ticket.client), session)?
             }
             Channel::Subscription => {
-                self.private_link(node, Role::Subscription(ticket.client), protocol)?
+                self.private_link(node, Role::Subscription(ticket.client), session)?
             }
             Channel::Watched(id) => id,
         };
@@ -186,6 +209,7 @@ impl Backend {
             slot,
             is_write: call.is_write,
             may_block: call.channel == Channel::Blocking,
+            is_transaction: call.preceding > 0,
             written: call.written.clone(),
         });
         let (parts, preceding): ([&[u8]; 2], _) = match (call.channel, ask) {
@@ -220,7 +244,7 @@ impl Backend {
         let since = match slot.owner.and_then(|id| self.topology.nodes.get(&id)) {
             Some(node) if node.view.is_some() => return false,
             Some(node) => node.confirmed,
-            None => self.started,
+            None => self.witnessed,
         };
         self.now > since + self.settings.retry_time
     }
@@ -263,129 +287,13 @@ impl Backend {
 
     fn owner(&self, slot: u16) -> Result<Id, Refusal> {
         let owner = self.topology.slot(slot).owner;
-        owner.ok_or_else(|| Refusal::Unavailable(format!("slot {slot} has no reachable primary")))
-    }
-
-    fn shared_link(&mut self, node: Id, protocol: Protocol) -> Result<Id, Refusal> {
-        let index = protocol as usize;
-        if let Some(id) = self.topology.nodes.get(&node).and_then(|n| n.shared[index]) {
-            return Ok(id);
-        }
-        let id = self.connect(node, Role::Shared, protocol)?;
-        if let Some(node) = self.topology.nodes.get_mut(&node) {
-            node.shared[index] = Some(id);
-        }
-        Ok(id)
-    }
-
-    fn private_link(&mut self, node: Id, role: Role, protocol: Protocol) -> Result<Id, Refusal> {
-        let (Role::Private(client) | Role::Subscription(client)) = role else {
-            return self.shared_link(node, protocol);
-        };
-        // All subscriptions of a client are on one node, whichever it is.
-        let fits = |link: &Link| {
-            link.role == role && (link.node == node || role == Role::Subscription(client))
-        };
-        let mut own = self.private.get(&client).into_iter().flatten();
-        if let Some(id) = own.find(|id| self.links.get(id).is_some_and(fits)) {
-            return Ok(*id);
-        }
-        let id = self.connect(node, role, protocol)?;
-        self.private.entry(client).or_default().push(id);
-        Ok(id)
-    }
-
-    fn connect(&mut self, node: Id, role: Role, protocol: Protocol) -> Result<Id, Refusal> {
-        let Some(state) = self.topology.nodes.get(&node) else {
-            return Err(Refusal::Moved);
-        };
-        if self.now < state.next_connect {
-            return Err(Refusal::Unavailable(
-                state.failure.clone().unwrap_or_default(),
-            ));
-        }
-        let (id, address) = (self.ids.next(), state.address);
-        match self.open(id, address, protocol) {
-            Ok(socket) => {
-                let link = Link::new(node, role, protocol, socket, self.now);
-                self.links.insert(id, link);
-                Ok(id)
-            }
-            Err(error) => {
-                self.note_failure(node, &error.into());
-                Err(Refusal::Unavailable("failed to connect".to_owned()))
-            }
-        }
-    }
-
-    fn open(&self, id: Id, address: SocketAddr, protocol: Protocol) -> io::Result<Socket> {
-        let mut socket = Socket::new(TcpStream::connect(address)?, &self.registry, Token(id))?;
-        let mut hello = vec!["HELLO", protocol.version()];
-        if let Some(credentials) = &self.settings.credentials {
-            hello.extend(["AUTH", &credentials.username, &credentials.password]);
-        }
-        hello.extend(["SETNAME", "orlop-cache"]);
-        socket.output.extend_from_slice(&resp::strings(&hello));
-        Ok(socket)
-    }
-
-    /// Logs each failure once until the node answers again.
-    fn note_failure(&mut self, node: Id, error: &LinkError) {
-        let Some(node) = self.topology.nodes.get_mut(&node) else {
-            return;
-        };
-        node.next_connect = self.now + RECONNECT_PAUSE;
-        let error = error.to_string();
-        if node.failure.as_ref() != Some(&error) {
-            tracing::warn!(node = %node.address, error, "the connection to a node has failed");
-            node.failure = Some(error);
-        }
-    }
-
-    /// Closes a link, and gives each of its calls an outcome.
-    fn close(&mut self, id: Id, error: &LinkError) {
-        let Some(mut link) = self.links.remove(&id) else {
-            return;
-        };
-        if !matches!(error, LinkError::Unused) {
-            self.note_failure(link.node, error);
-        }
-        match link.role {
-            Role::Monitor => self.monitor_closed(link.node),
-            Role::Shared => {
-                if let Some(node) = self.topology.nodes.get_mut(&link.node) {
-                    node.shared[link.protocol as usize] = None;
-                }
-            }
-            Role::Private(client) | Role::Subscription(client) => {
-                // A client that has released its links has no entry.
-                if let Some(own) = self.private.get_mut(&client) {
-                    own.retain(|other| *other != id);
-                    if link.role == Role::Subscription(client) && link.is_greeted() {
-                        self.deliveries.push(Delivery::SubscriptionLost(client));
-                    }
-                }
-            }
-        }
-        let refused = Outcome::Refused(Refusal::Unavailable(error.to_string()));
-        for (purpose, was_sent) in link.abandon() {
-            match purpose {
-                Purpose::Call(sent) if sent.is_write && was_sent => {
-                    if !matches!(error, LinkError::Unused) {
-                        self.metrics.failures.unknown_result.inc();
-                    }
-                    let text = format!("ERR proxy: the command may have been executed: {error}");
-                    self.finish(&sent, Outcome::Reply(resp::error(&text)));
-                }
-                Purpose::Call(sent) => self.finish(&sent, refused.clone()),
-                Purpose::Fill(fill) => self.finish_fill(fill, None, &refused),
-                Purpose::Commands
-                | Purpose::Load(_)
-                | Purpose::Tracking
-                | Purpose::Heartbeat(_)
-                | Purpose::Unwatch => (),
-            }
-        }
+        owner.ok_or_else(|| {
+            Refusal::Unavailable(if self.topology.has_sentinels {
+                "neither the Sentinels nor a replica confirm a primary".to_owned()
+            } else {
+                format!("slot {slot} has no reachable primary")
+            })
+        })
     }
 
     fn finish(&mut self, sent: &Sent, outcome: Outcome) {
@@ -396,6 +304,7 @@ impl Backend {
 
     pub(crate) fn update_metrics(&mut self) {
         use crate::metrics::set;
+        self.metrics.update_conflicts(self.now);
         let levels = &self.metrics.levels;
         set(&levels.links, self.links.len());
         set(&levels.served_slots, self.topology.served_slots);

@@ -1,6 +1,6 @@
 //! The monitor link of each node: commands, heartbeats and invalidations.
 //!
-//! A heartbeat is `CLUSTER NODES`. Its reply confirms the slots of the node, and it follows the
+//! A heartbeat asks a node for its role. The reply confirms the slots of the node, and it follows the
 //! invalidations of all writes that were acknowledged before the heartbeat was sent.
 
 use std::{
@@ -11,7 +11,7 @@ use std::{
 use bytes::Bytes;
 
 use super::{
-    Backend,
+    Backend, Product,
     link::{Link, LinkError, Purpose, Role},
     refusal::is_busy,
 };
@@ -29,6 +29,15 @@ const HEARTBEATS_PER_MAX_AGE: u32 = 4;
 /// Its replica has taken over, and clients need not wait longer.
 const REPLACED_SHARE: u32 = 5;
 
+/// The question that a heartbeat asks.
+enum Heartbeat {
+    Cluster,
+    /// A single server need not permit `ROLE`.
+    Greeting,
+    Role,
+    Sentinel,
+}
+
 impl Backend {
     /// Follows the members of the cluster, sends heartbeats and enforces time limits.
     pub(crate) fn tick(&mut self, seeds: &[SocketAddr]) {
@@ -37,10 +46,17 @@ impl Backend {
         for address in &wanted {
             self.topology.node_at(*address, self.now);
         }
+        self.note_silence();
+        // A primary that has only lost its witnesses may still answer the commands that it has.
+        let has_primary = self.topology.served_slots > 0;
+        let may_be_replaced = has_primary || !self.topology.has_sentinels;
+        if has_primary && self.topology.has_sentinels {
+            self.witnessed = self.now;
+        }
         let nodes = self.topology.nodes.iter();
-        let nodes = nodes.map(|(id, node)| (*id, node.address, self.is_silent(node)));
+        let nodes = nodes.map(|(id, node)| (*id, node.address, node.is_silent));
         for (id, address, is_silent) in nodes.collect::<Vec<_>>() {
-            if is_silent && !self.topology.owns_slots(id) {
+            if is_silent && may_be_replaced && !self.topology.owns_slots(id) {
                 let is_wanted = wanted.contains(&address);
                 self.close_where(&LinkError::Silent, |link| {
                     link.node == id && (link.role != Role::Monitor || !is_wanted)
@@ -55,8 +71,34 @@ impl Backend {
         self.close_where(&LinkError::Silent, |link| {
             link.owes_reply() && now > link.heard + limit && !link.socket.is_readable
         });
+        self.move_subscribers();
         for link in self.links.values_mut() {
             link.socket.shrink();
+        }
+    }
+
+    fn note_silence(&mut self) {
+        let nodes = self.topology.nodes.iter();
+        let changed = nodes.filter(|(_, node)| node.is_silent != self.is_silent(node));
+        let changed: Vec<_> = changed.map(|(id, _)| *id).collect();
+        for (id, node) in &mut self.topology.nodes {
+            node.is_silent ^= changed.contains(id);
+        }
+        if !changed.is_empty() && self.topology.has_sentinels {
+            self.topology.update();
+        }
+    }
+
+    /// `PUBLISH` counts only the subscribers of its own node, and each node reports only its own
+    /// keyspace events. So subscribers of a former primary are disconnected, and subscribe again.
+    fn move_subscribers(&mut self) {
+        let Some(primary) = self.topology.slot(0).owner else {
+            return;
+        };
+        if self.topology.default_slot == 0 && self.topology.served_slots > 0 {
+            self.close_where(&LinkError::Replaced, |link| {
+                matches!(link.role, Role::Subscription(_)) && link.node != primary
+            });
         }
     }
 
@@ -84,7 +126,9 @@ impl Backend {
         };
         let Some(monitor) = node.monitor else {
             // `connect` logs a failure, and the next tick tries again.
-            let monitor = self.connect(id, Role::Monitor, Protocol::Resp3).ok();
+            let monitor = self
+                .connect(id, Role::Monitor, Protocol::Resp3.session())
+                .ok();
             if let Some(node) = self.topology.nodes.get_mut(&id) {
                 node.monitor = monitor;
             }
@@ -95,32 +139,58 @@ impl Backend {
         if is_idle && self.now >= node.next_heartbeat {
             let interval = HEARTBEAT_INTERVAL_MAX.min(self.max_age / HEARTBEATS_PER_MAX_AGE);
             node.next_heartbeat = self.now + interval;
-            self.send_heartbeat(monitor);
+            self.send_heartbeat(id, monitor);
         }
     }
 
-    fn send_heartbeat(&mut self, link: Id) {
-        let request = if self.topology.is_standalone {
-            resp::strings(&["HELLO", "3"])
-        } else {
-            resp::strings(&["CLUSTER", "NODES"])
-        };
+    fn send_heartbeat(&mut self, node: Id, link: Id) {
+        let request = resp::strings(match self.heartbeat_of(node) {
+            Heartbeat::Cluster => &["CLUSTER", "NODES"][..],
+            Heartbeat::Greeting => &["HELLO", "3"],
+            Heartbeat::Role => &["ROLE"],
+            Heartbeat::Sentinel => &["SENTINEL", "MASTERS"],
+        });
         self.push(link, &[&request], 0, Purpose::Heartbeat(self.now));
     }
 
-    pub(super) fn monitor_greeted(&mut self, link: Id, reply: &Bytes) -> Result<(), LinkError> {
-        let hello = Value::parse(reply).ok_or(LinkError::Unexpected)?;
-        let field = |name| hello.get(name).ok_or(LinkError::Unexpected);
-        let is_standalone = field("mode")?.text != "cluster";
-        // Requests on their way depend on the slots of their keys.
-        if self.version.is_some() && is_standalone != self.topology.is_standalone {
-            let text = "its setting cluster-enabled differs from that of the first server";
-            return Err(LinkError::Refused(text.to_owned()));
+    fn heartbeat_of(&self, node: Id) -> Heartbeat {
+        match self.topology.nodes.get(&node) {
+            Some(node) if node.is_sentinel => Heartbeat::Sentinel,
+            _ if self.topology.has_sentinels => Heartbeat::Role,
+            _ if self.topology.is_standalone => Heartbeat::Greeting,
+            _ => Heartbeat::Cluster,
         }
-        self.topology.is_standalone = is_standalone;
-        self.greeted_version = String::from_utf8_lossy(&field("version")?.text).into_owned();
-        self.push(link, &[&resp::strings(&["COMMAND"])], 0, Purpose::Commands);
-        self.send_heartbeat(link);
+    }
+
+    pub(super) fn monitor_greeted(
+        &mut self,
+        id: Id,
+        link: Id,
+        reply: &Bytes,
+    ) -> Result<(), LinkError> {
+        let hello = Value::parse(reply).ok_or(LinkError::Unexpected)?;
+        let field = |name| {
+            let value = hello.get(name).ok_or(LinkError::Unexpected)?;
+            Ok::<_, LinkError>(String::from_utf8_lossy(&value.text).into_owned())
+        };
+        let mode = field("mode")?;
+        if let Some(node) = self.topology.nodes.get_mut(&id) {
+            node.is_sentinel = mode == "sentinel";
+        }
+        if mode != "sentinel" {
+            let is_standalone = mode != "cluster";
+            // Requests on their way depend on the slots of their keys.
+            let is_known = self.product.is_some() || self.topology.has_sentinels;
+            if is_known && is_standalone != self.topology.is_standalone {
+                let text = "its setting cluster-enabled differs from that of the first server";
+                return Err(LinkError::Refused(text.to_owned()));
+            }
+            self.topology.is_standalone = is_standalone;
+            let (name, version) = (field("server")?, field("version")?);
+            self.greeted_product = Some(Product { name, version });
+            self.push(link, &[&resp::strings(&["COMMAND"])], 0, Purpose::Commands);
+        }
+        self.send_heartbeat(id, link);
         Ok(())
     }
 
@@ -128,9 +198,9 @@ impl Backend {
         refuse_error(reply)?;
         let descriptions = Value::parse(reply).ok_or(LinkError::Unexpected)?;
         self.commands
-            .learn(&descriptions)
+            .learn(&descriptions, self.topology.is_standalone)
             .ok_or(LinkError::OldServer)?;
-        self.version = Some(self.greeted_version.clone());
+        self.product.clone_from(&self.greeted_product);
         Ok(())
     }
 
@@ -145,14 +215,18 @@ impl Backend {
             return Ok(());
         }
         refuse_error(reply)?;
+        let heartbeat = self.heartbeat_of(id);
         let Some(node) = self.topology.nodes.get_mut(&id) else {
             return Ok(());
         };
         let value = Value::parse(reply).ok_or(LinkError::Unexpected)?;
-        let view = match value.get("role") {
-            Some(role) if role.text == "master" => Some(View::standalone()),
-            Some(_) => Some(View::default()),
-            None => View::parse(&String::from_utf8_lossy(&value.text), node.address),
+        let view = match heartbeat {
+            Heartbeat::Cluster => {
+                View::of_cluster(&String::from_utf8_lossy(&value.text), node.address)
+            }
+            Heartbeat::Greeting => View::of_greeting(&value),
+            Heartbeat::Role => View::of_role(&value),
+            Heartbeat::Sentinel => View::of_sentinel(&value),
         };
         let view = view.ok_or(LinkError::Unexpected)?;
         node.confirmed = sent;

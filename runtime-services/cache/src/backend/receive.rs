@@ -4,6 +4,7 @@ use std::{mem, time::Instant};
 
 use bytes::Bytes;
 use mio::event::Event;
+use orlop_contract::cache::Conflict;
 
 use super::{
     Backend, Delivery, Outcome, Refusal,
@@ -12,7 +13,7 @@ use super::{
 };
 use crate::{
     id::Id,
-    resp::{self, Frame},
+    resp::{self, Frame, Value},
 };
 
 /// Replies to `END_MARK`. RESP2 has the second form while there are subscriptions.
@@ -29,7 +30,7 @@ impl Backend {
         if link.socket.is_readable && !was_readable {
             self.readable.push(id);
         }
-        if !link.socket.output.is_empty() {
+        if link.socket.has_output() {
             self.unflushed.push(id);
         }
     }
@@ -54,6 +55,10 @@ impl Backend {
         link.socket.read(&mut self.scratch)?;
         self.now = Instant::now();
         link.heard = self.now;
+        // The input may have advanced the handshake of TLS.
+        if link.socket.has_output() {
+            self.unflushed.push(id);
+        }
         while let Some(link) = self.links.get_mut(&id) {
             let bytes_max = self.settings.limits.client_bytes;
             let Some(frame) = link.scanner.next(&mut link.socket.input, bytes_max)? else {
@@ -112,7 +117,8 @@ impl Backend {
         link.greeted();
         self.unflushed.push(id);
         if link.role == Role::Monitor {
-            self.monitor_greeted(id, reply)?;
+            let node = link.node;
+            self.monitor_greeted(node, id, reply)?;
         }
         Ok(())
     }
@@ -124,13 +130,18 @@ impl Backend {
                 "it is busy or loads its data".to_owned(),
             ));
         }
-        let is_subscribed = frame == SUBSCRIBED_END_REPLY;
-        if !is_subscribed && frame != END_REPLY {
+        let Some(link) = self.links.get_mut(&id) else {
+            return Ok(());
+        };
+        if frame != SUBSCRIBED_END_REPLY && frame != END_REPLY {
+            if !link.pending.is_empty() {
+                count_subscriptions(&frame, &mut link.subscriptions);
+            }
             self.deliveries.push(Delivery::Message(client, frame));
             return Ok(());
         }
-        let pending = self.links.get_mut(&id).and_then(|l| l.pending.pop_front());
-        if let Some(Purpose::Call(sent)) = pending.map(|pending| pending.purpose) {
+        let is_subscribed = link.subscriptions != [0; 2];
+        if let Some(Purpose::Call(sent)) = link.pending.pop_front().map(|it| it.purpose) {
             self.deliveries
                 .push(Delivery::Subscribed(client, is_subscribed));
             self.finish(&sent, Outcome::Reply(Bytes::new()));
@@ -143,6 +154,9 @@ impl Backend {
             Purpose::Call(sent) => {
                 // A transaction is discarded if one of its commands was not queued.
                 let cause = pending.noted.filter(|_| reply.starts_with(b"-EXECABORT"));
+                let may_be_on_replica = sent.is_transaction && self.topology.is_standalone;
+                let cause =
+                    cause.or_else(|| may_be_on_replica.then(|| refusal::of_replica(&reply))?);
                 let outcome = match cause {
                     None => self.outcome(node, sent.slot, reply),
                     Some(cause) => match self.outcome(node, sent.slot, cause) {
@@ -150,7 +164,7 @@ impl Backend {
                             "EXECABORT Transaction discarded because of: {}",
                             resp::error_text(&cause).unwrap_or_default()
                         ))),
-                        refused @ Outcome::Refused(_) => refused,
+                        other => other,
                     },
                 };
                 self.finish(&sent, outcome);
@@ -173,6 +187,9 @@ impl Backend {
 
     fn outcome(&mut self, node: Id, slot: u16, reply: Bytes) -> Outcome {
         let Some(refused) = refusal::parse(&reply, slot) else {
+            if refusal::is_cross_slot(&reply) {
+                self.metrics.note_conflict(Conflict::CrossSlot, self.now);
+            }
             return Outcome::Reply(reply);
         };
         let target = match refused {
@@ -192,4 +209,19 @@ impl Backend {
         self.topology.unsettle(slot, owner, self.now);
         Outcome::Refused(refusal)
     }
+}
+
+/// Takes the numbers of subscriptions from a confirmation. Other frames change nothing.
+fn count_subscriptions(frame: &Bytes, [ordinary, of_shard]: &mut [usize; 2]) {
+    let Some([kind, _, count]) =
+        Value::parse(frame).and_then(|it| <[Value; 3]>::try_from(it.items).ok())
+    else {
+        return;
+    };
+    let counter = match &*kind.text {
+        b"subscribe" | b"unsubscribe" | b"psubscribe" | b"punsubscribe" => ordinary,
+        b"ssubscribe" | b"sunsubscribe" => of_shard,
+        _ => return,
+    };
+    *counter = count.number().unwrap_or(*counter);
 }

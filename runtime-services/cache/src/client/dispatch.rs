@@ -2,7 +2,9 @@
 
 use std::{rc::Rc, time::Duration};
 
-use super::{Client, split};
+use orlop_contract::cache::Conflict;
+
+use super::{Client, database::NO_DATABASE, split};
 use crate::{
     backend::{Backend, Call, Channel, NearRead},
     commands::{Combine, Command, Kind, Local},
@@ -12,6 +14,9 @@ use crate::{
 
 /// Longest wait of a command for the first replies of all nodes after the start.
 const DISCOVERY_TIME_MAX: Duration = Duration::from_secs(15);
+
+const PARTIAL_SCRIPT: &str = "ERR proxy: this script has no keys, so it would search one shard only; \
+     send KEYS, SCAN and the like as commands, or use a cache without shards";
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step {
@@ -33,6 +38,12 @@ impl Client {
         if !command.accepts_length(request) {
             return self.wrong_length(request);
         }
+        if is_partial_script(request, &command, backend) {
+            backend
+                .metrics
+                .note_conflict(Conflict::KeylessScript, backend.now);
+            return self.reject(PARTIAL_SCRIPT);
+        }
         if self.transaction.is_some() {
             return self.in_transaction(request, &command, backend);
         }
@@ -50,15 +61,9 @@ impl Client {
             }
             Kind::Subscription => self.subscription(request, backend),
             Kind::Split(combine) => self.split(request, &command, combine, backend),
-            Kind::AllPrimaries(combine) => {
-                backend.scripts.note(request, &command);
-                self.on_shards(backend, |shards| {
-                    Ok(split::to_all(request, &command, combine, shards))
-                })
-            }
-            Kind::Flush => self.on_shards(backend, |shards| {
-                Ok(split::to_all(request, &command, Combine::First, shards))
-            }),
+            Kind::AllPrimaries(combine) => self.on_all(request, &command, combine, backend),
+            Kind::Flush => self.on_all(request, &command, Combine::First, backend),
+            Kind::Kill => self.on_all(request, &command, Combine::AnySuccess, backend),
             Kind::Scan => self.on_shards(backend, |shards| split::scan(request, shards)),
             Kind::Unsupported => self.unsupported(request),
         }
@@ -131,12 +136,14 @@ impl Client {
                  subscriptions, or send PING, QUIT and RESET",
                 request.shown(0)
             )),
+            Some(Kind::Local(_)) => None,
+            _ if self.queue.has_no_database => Some(NO_DATABASE.to_owned()),
             _ => None,
         }
     }
 
     fn unknown(&mut self, request: &Request, backend: &mut Backend) -> Step {
-        if backend.version.is_none() {
+        if backend.product.is_none() {
             return self.await_discovery(backend);
         }
         // A server can take a name with a zero byte for the name before that byte.
@@ -166,11 +173,12 @@ impl Client {
         if !self.may_send(Some(slot), backend) {
             return Step::Wait;
         }
-        // A value that was read after `WATCH` decides about a write, so it must be current.
-        let read = if self.watch.is_some() {
+        // A value that was read after `WATCH` decides about a write, so it must be current. An
+        // invalidation does not name the database, so only database 0 is cached.
+        let read = if self.watch.is_some() || self.queue.session.database != 0 {
             NearRead::Uncached
         } else {
-            let (ticket, protocol) = (self.queue.ticket(), self.queue.protocol);
+            let (ticket, protocol) = (self.queue.ticket(), self.queue.session.protocol);
             backend.read_near(Some(ticket), protocol, request, slot, |reply| {
                 self.queue.answer(reply, &mut self.socket.output);
             })
@@ -194,9 +202,7 @@ impl Client {
             channel: Channel::Subscription,
             ..Call::default()
         };
-        let step = self.send_alone(call, backend);
-        self.is_listening |= step == Step::Taken;
-        step
+        self.send_alone(call, backend)
     }
 
     fn split(
@@ -218,6 +224,19 @@ impl Client {
         self.send_parts(parts, backend)
     }
 
+    fn on_all(
+        &mut self,
+        request: &Request,
+        command: &Command,
+        combine: Combine,
+        backend: &mut Backend,
+    ) -> Step {
+        let scripts = backend.scripts.note(request, command);
+        self.on_shards(backend, |shards| {
+            Ok(split::to_all(request, command, combine, &scripts, shards))
+        })
+    }
+
     fn on_shards(
         &mut self,
         backend: &mut Backend,
@@ -236,13 +255,25 @@ impl Client {
         }
     }
 
-    fn send_parts(&mut self, (calls, merge): split::Parts, backend: &mut Backend) -> Step {
+    pub(super) fn send_parts(
+        &mut self,
+        (calls, merge): split::Parts,
+        backend: &mut Backend,
+    ) -> Step {
         let mut merge = Some(merge);
         for call in calls {
             self.queue.send(call, merge.take(), backend);
         }
         Step::Taken
     }
+}
+
+/// Whether the request runs a script that is meant for all keys, but would reach one of several shards.
+fn is_partial_script(request: &Request, command: &Command, backend: &Backend) -> bool {
+    command.script_use.is_some()
+        && backend.topology.has_several_shards()
+        && command.keys(request).next().is_none()
+        && backend.scripts.is_global(request, command)
 }
 
 /// The call for the primary of the first key. The server refuses keys of other slots.
@@ -255,7 +286,7 @@ fn call(request: &Request, command: &Command, backend: &mut Backend) -> Call {
         slot: key.map(|index| backend.topology.slot_of(request.argument(index))),
         is_write: command.is_write,
         written,
-        scripts: backend.scripts.note(request, command).into_iter().collect(),
+        scripts: backend.scripts.note(request, command),
         ..Call::default()
     }
 }
@@ -266,7 +297,9 @@ pub(super) fn note_written(
     command: &Command,
     backend: &Backend,
 ) {
-    if command.is_write {
+    if command.kind == Kind::Flush {
+        *written = Written::All;
+    } else if command.is_write {
         for index in command.possible_keys(request) {
             if backend.near.class(request.argument(index)).is_some() {
                 written.add(request.shared(index));

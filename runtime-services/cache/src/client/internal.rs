@@ -37,7 +37,7 @@ impl InternalCall {
     pub(crate) fn poll(&mut self, backend: &mut Backend) -> Option<Bytes> {
         let mut reply = BytesMut::new();
         self.0.retry(backend);
-        self.0.emit(&mut reply);
+        self.0.emit(&mut reply, false);
         (!reply.is_empty()).then(|| reply.freeze())
     }
 }

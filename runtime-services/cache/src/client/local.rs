@@ -8,13 +8,11 @@ use super::{Client, Phase, dispatch::Step};
 use crate::{
     backend::{Backend, Call},
     commands::Local,
-    resp::{self, Protocol, Request},
+    resp::{self, Protocol, Request, Session},
     settings::Credentials,
 };
 
 const WRONG_PASSWORD: &str = "WRONGPASS invalid username-password pair or user is disabled.";
-/// Longest name of a client.
-const NAME_BYTES_MAX: usize = 1024;
 /// Version that is reported before any server has answered. It is the oldest supported one.
 const OLDEST_VERSION: &str = "7.0.0";
 /// Subcommands of `CLUSTER` that change nothing, and that any primary can answer.
@@ -36,10 +34,10 @@ impl Client {
             Local::Exec => Err("ERR EXEC without MULTI".to_owned()),
             Local::Discard => Err("ERR DISCARD without MULTI".to_owned()),
             Local::Auth => self.auth(request, backend.settings.credentials.as_ref()),
-            Local::Client => self.client(request),
+            Local::Client => return self.client(request, backend),
             Local::Cluster => return self.cluster(request, backend),
             Local::Echo => Ok(resp::string(request.argument(1))),
-            Local::Info => Ok(info(backend)),
+            Local::Info => return self.info(request, backend),
             Local::Orlop => hot_keys(request, backend),
             Local::Ping => self.ping(request),
             Local::Quit => {
@@ -47,9 +45,12 @@ impl Client {
                 Ok(resp::OK)
             }
             Local::Role => Ok(Bytes::from_static(b"*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n")),
-            Local::Select if request.is(1, "0") => Ok(resp::OK),
-            Local::Select => Err("ERR DB index is out of range".to_owned()),
+            Local::Select => return self.select(request, backend),
         };
+        self.conclude(reply)
+    }
+
+    pub(super) fn conclude(&mut self, reply: Result<Bytes, String>) -> Step {
         match reply {
             Ok(reply) => self.answer(&reply),
             Err(error) => self.reject(&error),
@@ -58,7 +59,7 @@ impl Client {
 
     /// A client for clusters can use the proxy to find the nodes. It then connects to them.
     fn cluster(&mut self, request: &Request, backend: &mut Backend) -> Step {
-        if backend.version.is_none() {
+        if backend.product.is_none() {
             return self.await_discovery(backend);
         }
         if !backend.topology.is_standalone {
@@ -112,7 +113,7 @@ impl Client {
 
     fn hello(&mut self, request: &Request, backend: &mut Backend) -> Result<Bytes, String> {
         let protocol = match request.argument(1) {
-            _ if request.len() == 1 => self.queue.protocol,
+            _ if request.len() == 1 => self.queue.session.protocol,
             b"2" => Protocol::Resp2,
             b"3" => Protocol::Resp3,
             _ => return Err("NOPROTO unsupported protocol version".to_owned()),
@@ -137,31 +138,36 @@ impl Client {
             );
         }
         if let Some(name) = name {
-            self.set_name(name)?;
+            self.set_name(name, backend)?;
         }
-        if protocol != self.queue.protocol {
+        if protocol != self.queue.session.protocol {
             if self.is_listening {
                 return Err("ERR proxy: a subscriber cannot change its protocol".to_owned());
             }
             backend.release(self.id);
-            self.queue.protocol = protocol;
+            self.queue.session.protocol = protocol;
+            self.note_session(backend);
         }
         Ok(self.greeting(backend))
     }
 
     fn greeting(&self, backend: &Backend) -> Bytes {
         let text = |text: &str| resp::string(text.as_bytes());
+        let (name, version) = product(backend);
         let fields = [
-            ("server", text("redis")),
-            ("version", text(version(backend))),
-            ("proto", resp::integer(self.queue.protocol.version())),
+            ("server", text(name)),
+            ("version", text(version)),
+            (
+                "proto",
+                resp::integer(self.queue.session.protocol.version()),
+            ),
             ("id", resp::integer(self.id)),
             ("mode", text("standalone")),
             ("role", text("master")),
             ("modules", resp::array(&[])),
         ];
         let mut reply = BytesMut::new();
-        match self.queue.protocol {
+        match self.queue.session.protocol {
             Protocol::Resp2 => resp::put_header(&mut reply, b'*', 2 * fields.len()),
             Protocol::Resp3 => resp::put_header(&mut reply, b'%', fields.len()),
         }
@@ -172,44 +178,25 @@ impl Client {
         reply.freeze()
     }
 
-    fn client(&mut self, request: &Request) -> Result<Bytes, String> {
-        match (request.shown(1).as_str(), request.len()) {
-            ("id", 2) => Ok(resp::integer(self.id)),
-            ("getname", 2) if self.name.is_empty() => Ok(self.queue.protocol.null()),
-            ("getname", 2) => Ok(resp::string(&self.name)),
-            ("setname", 3) => self.set_name(request.argument(2)).map(|()| resp::OK),
-            // Only `CLIENT LIST` and `CLIENT INFO` would show the name of the library.
-            ("setinfo", 4) => Ok(resp::OK),
-            // Libraries recognise this text when they try optional features.
-            (other, _) => Err(format!(
-                "ERR unknown subcommand '{other}' of CLIENT in the proxy"
-            )),
-        }
-    }
-
-    fn set_name(&mut self, name: &[u8]) -> Result<(), String> {
-        if name.len() > NAME_BYTES_MAX || !name.iter().all(u8::is_ascii_graphic) {
-            let rule = format!("at most {NAME_BYTES_MAX} visible ASCII characters");
-            return Err(format!("ERR the name of a client has {rule}"));
-        }
-        self.name = name.into();
-        Ok(())
-    }
-
     fn reset(&mut self, backend: &mut Backend) -> Bytes {
         backend.release(self.id);
         (self.transaction, self.watch) = (None, None);
         (self.is_subscribed, self.is_listening) = (false, false);
         self.is_authenticated = backend.settings.credentials.is_none();
         self.connected = backend.now;
-        self.queue.protocol = Protocol::Resp2;
-        self.name = Box::default();
+        (self.queue.session, self.queue.has_no_database) = (Session::default(), false);
+        backend.directory.change(self.id, |entry| {
+            entry.name.clear();
+            (entry.session, entry.is_subscriber) = (Session::default(), false);
+        });
         Bytes::from_static(b"+RESET\r\n")
     }
 }
 
-fn version(backend: &Backend) -> &str {
-    backend.version.as_deref().unwrap_or(OLDEST_VERSION)
+/// Name and version of the servers' program.
+pub(super) fn product(backend: &Backend) -> (&str, &str) {
+    let product = backend.product.as_ref();
+    product.map_or(("redis", OLDEST_VERSION), |it| (&it.name, &it.version))
 }
 
 fn hot_keys(request: &Request, backend: &Backend) -> Result<Bytes, String> {
@@ -225,25 +212,4 @@ fn hot_keys(request: &Request, backend: &Backend) -> Result<Bytes, String> {
     let keys = backend.hot.hottest(count).into_iter();
     let pairs = keys.map(|(key, uses)| resp::array(&[resp::string(key), resp::integer(uses)]));
     Ok(resp::array(&pairs.collect::<Vec<_>>()))
-}
-
-/// The fields that libraries read when they connect.
-///
-/// The cluster client of redis-py 5.0.1 and older refuses `cluster_enabled:0`, and programs
-/// for plain servers look for `cluster_enabled:1`. The value `no` is neither.
-fn info(backend: &Backend) -> Bytes {
-    let text = format!(
-        "# Server\r\nredis_version:{}\r\nredis_mode:standalone\r\norlop_cache_version:{}\r\n\
-         uptime_in_seconds:{}\r\n\r\n# Persistence\r\nloading:0\r\n\r\n\
-         # Replication\r\nrole:master\r\n\r\n# Cluster\r\ncluster_enabled:{}\r\n",
-        version(backend),
-        env!("CARGO_PKG_VERSION"),
-        (backend.now - backend.started).as_secs(),
-        if backend.topology.is_standalone {
-            "0"
-        } else {
-            "no"
-        },
-    );
-    resp::string(text.as_bytes())
 }

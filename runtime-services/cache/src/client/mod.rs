@@ -1,6 +1,9 @@
 //! The connection of a client.
 
+mod database;
 mod dispatch;
+mod identity;
+mod info;
 mod internal;
 mod local;
 mod queue;
@@ -9,7 +12,6 @@ mod transaction;
 
 use std::{
     io::{self, ErrorKind},
-    net::Shutdown,
     time::{Duration, Instant},
 };
 
@@ -21,7 +23,7 @@ use transaction::{Transaction, Watch};
 use crate::{
     backend::{Backend, Delivery},
     id::Id,
-    resp::{self, Parser, Request},
+    resp::{self, Parser, Protocol, Request},
     socket::{READ_BYTES, Socket},
 };
 
@@ -83,13 +85,12 @@ pub(crate) struct Client {
     /// Version of the topology when the commands on their way were sent.
     topology_version: u64,
     is_authenticated: bool,
-    name: Box<[u8]>,
     transaction: Option<Transaction>,
     watch: Option<Watch>,
     is_watch_pending: bool,
     /// Has subscriptions with RESP2, which allows few commands.
     is_subscribed: bool,
-    /// Has a link for subscriptions.
+    /// Has subscriptions with either protocol.
     is_listening: bool,
     connected: Instant,
     /// Last time at which the output was empty or has become shorter.
@@ -110,7 +111,6 @@ impl Client {
             is_alone: false,
             topology_version: 0,
             is_authenticated: backend.settings.credentials.is_none(),
-            name: Box::default(),
             transaction: None,
             watch: None,
             is_watch_pending: false,
@@ -128,12 +128,22 @@ impl Client {
         self.socket.input.len() + transaction + held + self.backlog_bytes()
     }
 
-    pub(crate) fn deliver(&mut self, delivery: Delivery, backend: &Backend) {
+    pub(crate) fn deliver(&mut self, delivery: Delivery, backend: &mut Backend) {
         match delivery {
             Delivery::Outcome(ticket, outcome) => self.queue.deliver(ticket, outcome, backend),
             Delivery::Message(_, frame) if matches!(self.phase, Phase::Lingering(_)) => drop(frame),
-            Delivery::Message(_, frame) => self.socket.output.extend_from_slice(&frame),
-            Delivery::Subscribed(_, is_subscribed) => self.is_subscribed = is_subscribed,
+            // A message that a command causes follows its reply, as on a plain server.
+            Delivery::Message(_, frame) if self.queue.is_blocked() => {
+                self.socket.output.extend_from_slice(&frame);
+            }
+            Delivery::Message(_, frame) => self.queue.answer(&frame, &mut self.socket.output),
+            Delivery::Subscribed(_, has_any) => {
+                self.is_listening = has_any;
+                self.is_subscribed = has_any && self.queue.session.protocol == Protocol::Resp2;
+                backend
+                    .directory
+                    .change(self.id, |it| it.is_subscriber = has_any);
+            }
             // A closed connection makes libraries subscribe again and report the gap.
             Delivery::SubscriptionLost(_) => {
                 backend.metrics.disconnects.subscription_lost.inc();
@@ -202,12 +212,12 @@ impl Client {
         if self.socket.is_closed_by_peer && self.queue.is_blocked() {
             return Ok(Turn::Closed);
         }
-        let is_flushed = self.queue.is_empty() && self.socket.output.is_empty();
+        let is_flushed = self.queue.is_empty() && !self.socket.has_output();
         match self.phase {
             Phase::InputEnded if self.is_starved && is_flushed => return Ok(Turn::Closed),
             Phase::Finishing if is_flushed => {
                 backend.release(self.id);
-                self.socket.stream.shutdown(Shutdown::Write)?;
+                self.socket.end_output()?;
                 self.phase = Phase::Lingering(backend.now);
             }
             Phase::Lingering(since) if backend.now > since + LINGER => return Ok(Turn::Closed),
@@ -235,9 +245,10 @@ impl Client {
         self.queue.retry(backend);
         let mut commands = 0;
         let is_starved = loop {
-            self.queue.emit(&mut self.socket.output);
+            self.emit(backend);
             if self.is_alone && self.queue.is_empty() {
                 self.is_alone = false;
+                self.note_session(backend);
                 if std::mem::take(&mut self.is_watch_pending) {
                     self.settle_watch(backend);
                 }
@@ -266,6 +277,18 @@ impl Client {
             backend.metrics.commands.inc_by(commands);
         }
         is_starved
+    }
+
+    /// A client that loses its only server is disconnected, as it would be without the proxy.
+    /// Libraries then connect again, whereas an error reply ends some workers, such as Celery's.
+    fn emit(&mut self, backend: &Backend) {
+        let is_only_server = backend.topology.is_standalone;
+        self.queue.emit(&mut self.socket.output, is_only_server);
+        if is_only_server && self.queue.has_lost_server() {
+            backend.metrics.disconnects.server_lost.inc();
+            self.queue.clear();
+            self.finish();
+        }
     }
 
     fn parse(&mut self, backend: &Backend) -> Option<Request> {

@@ -10,11 +10,11 @@ use std::{
 
 use bytes::{Bytes, BytesMut};
 
-use super::split::Merge;
+use super::{database::Selects, split::Merge};
 use crate::{
     backend::{Backend, Call, Channel, Outcome, Refusal, Ticket},
     id::Id,
-    resp::{self, Protocol, Request},
+    resp::{self, Request, Session},
 };
 
 /// Largest and first number of commands of one client on their way.
@@ -31,7 +31,11 @@ const RETRY_PAUSE: Duration = Duration::from_millis(20);
 #[derive(Debug)]
 pub(super) struct Queue {
     client: Id,
-    pub(super) protocol: Protocol,
+    pub(super) session: Session,
+    /// Whether the last `SELECT` was refused.
+    pub(super) has_no_database: bool,
+    /// Belongs to the first entry, which no other command follows.
+    pub(super) selects: Option<Selects>,
     entries: VecDeque<Entry>,
     /// Number of the first entry.
     first: usize,
@@ -65,6 +69,10 @@ enum State {
     Sent,
     Refused(Refusal),
     Answered(Bytes),
+    /// The connection to the server was lost after the write was sent.
+    Unknown(Bytes),
+    /// No server has taken the command in time.
+    Unavailable(Bytes),
     /// The proxy has given up, and no server has executed the command.
     Failed(Bytes),
 }
@@ -73,7 +81,9 @@ impl Queue {
     pub(super) fn new(client: Id, now: Instant) -> Self {
         Self {
             client,
-            protocol: Protocol::Resp2,
+            session: Session::default(),
+            has_no_database: false,
+            selects: None,
             entries: VecDeque::new(),
             first: 0,
             in_flight: 0,
@@ -149,13 +159,34 @@ impl Queue {
                 self.bytes += reply.len();
                 entry.state = State::Answered(reply);
             }
+            Outcome::Unknown(error) => {
+                self.bytes += error.len();
+                entry.state = State::Unknown(error);
+            }
             Outcome::Refused(refusal) => self.refuse(index, refusal, backend),
         }
     }
 
-    /// Moves the leading replies to the output.
-    pub(super) fn emit(&mut self, output: &mut BytesMut) {
+    /// Whether the next reply would be an error about a lost server.
+    pub(super) fn has_lost_server(&self) -> bool {
+        let first = self.entries.front().map(|entry| &entry.state);
+        matches!(first, Some(State::Unknown(_) | State::Unavailable(_)))
+    }
+
+    /// Forgets all commands. Their outcomes are ignored.
+    pub(super) fn clear(&mut self) {
+        self.first += self.entries.len();
+        self.entries.clear();
+        (self.in_flight, self.refused, self.bytes) = (0, 0, 0);
+    }
+
+    /// Moves the leading replies to the output. With `stops_at_loss`, those end before an error about
+    /// a lost server.
+    pub(super) fn emit(&mut self, output: &mut BytesMut, stops_at_loss: bool) {
         while let Some(entry) = self.entries.front() {
+            if stops_at_loss && self.has_lost_server() {
+                return;
+            }
             let parts = entry.merge.as_ref().map_or(1, |merge| merge.parts);
             // The last part is usually answered last.
             let mut replies = self.entries.range(..parts).rev().map(Entry::reply);
@@ -165,6 +196,12 @@ impl Queue {
             if let Some(merge) = &entry.merge {
                 let replies = self.entries.range(..parts).filter_map(Entry::reply);
                 output.extend_from_slice(&merge.reply(&replies.collect::<Vec<_>>()));
+            } else if let Some((reply, selects)) = entry.reply().zip(self.selects.take()) {
+                let (reply, database) = selects.finish(reply);
+                output.extend_from_slice(&reply);
+                if let Some(database) = database {
+                    (self.session.database, self.has_no_database) = (database, false);
+                }
             } else if let Some(reply) = entry.reply() {
                 output.extend_from_slice(reply);
             }
@@ -197,7 +234,7 @@ impl Queue {
                 State::Refused(_) if busy_slots.contains(&slot) => continue,
                 State::Refused(Refusal::Ask(address)) => Some(address),
                 State::Refused(Refusal::Moved | Refusal::Unavailable(_)) => None,
-                State::Sent | State::Answered(_) | State::Failed(_) => continue,
+                _ => continue,
             };
             entry.state = State::Sent;
             self.refused -= 1;
@@ -230,7 +267,7 @@ impl Queue {
     fn transmit(&mut self, index: usize, ask: Option<std::net::SocketAddr>, backend: &mut Backend) {
         self.transmitted = backend.now;
         let call = &self.entries[index].call;
-        match backend.send(self.ticket_at(index), self.protocol, call, ask) {
+        match backend.send(self.ticket_at(index), self.session, call, ask) {
             Ok(link) => {
                 self.in_flight += 1;
                 if call.channel == Channel::Watch {
@@ -246,7 +283,7 @@ impl Queue {
         if let Channel::Watched(_) = entry.call.channel {
             // No other connection knows whether the keys have changed. Clients repeat an aborted
             // transaction from its `WATCH`.
-            return self.settle(index, self.protocol.null_array());
+            return self.settle(index, State::Failed, self.session.protocol.null_array());
         }
         if entry.call.channel == Channel::Blocking && now > self.transmitted + BLOCKED_TIME_MIN {
             (entry.refusals, entry.deadline) = (0, None);
@@ -262,7 +299,7 @@ impl Queue {
         };
         if let Some(cause) = cause {
             if now >= deadline || backend.is_abandoned(entry.call.slot) {
-                return self.fail(index, cause, backend);
+                return self.settle(index, State::Unavailable, not_executed(cause, backend));
             }
             self.next_retry = Some(now + RETRY_PAUSE);
         }
@@ -271,15 +308,9 @@ impl Queue {
         self.refused += 1;
     }
 
-    fn fail(&mut self, index: usize, cause: &str, backend: &Backend) {
-        backend.metrics.failures.not_executed.inc();
-        let text = format!("ERR proxy: the command was not executed: {cause}");
-        self.settle(index, resp::error(&text));
-    }
-
-    fn settle(&mut self, index: usize, reply: Bytes) {
+    fn settle(&mut self, index: usize, state: fn(Bytes) -> State, reply: Bytes) {
         self.bytes += reply.len();
-        self.entries[index].state = State::Failed(reply);
+        self.entries[index].state = state(reply);
     }
 
     /// Fails each refused command after which a conflicting one was executed. A repetition would
@@ -290,7 +321,7 @@ impl Queue {
         for index in (0..self.entries.len()).rev() {
             let Entry { call, state, .. } = &self.entries[index];
             match state {
-                State::Answered(_) => {
+                State::Answered(_) | State::Unknown(_) => {
                     for key in keys(call, backend) {
                         *executed.entry(key).or_default() |= call.is_write;
                     }
@@ -299,10 +330,11 @@ impl Queue {
                     let conflicts = |key| executed.get(key).is_some_and(|w| *w || call.is_write);
                     if keys(call, backend).iter().any(conflicts) {
                         self.refused -= 1;
-                        self.fail(index, "a later command for its key came first", backend);
+                        let error = not_executed("a later command for its key came first", backend);
+                        self.settle(index, State::Failed, error);
                     }
                 }
-                State::Refused(_) | State::Sent | State::Failed(_) => (),
+                State::Refused(_) | State::Sent | State::Unavailable(_) | State::Failed(_) => (),
             }
         }
     }
@@ -311,10 +343,18 @@ impl Queue {
 impl Entry {
     fn reply(&self) -> Option<&Bytes> {
         match &self.state {
-            State::Answered(reply) | State::Failed(reply) => Some(reply),
+            State::Answered(reply)
+            | State::Unknown(reply)
+            | State::Unavailable(reply)
+            | State::Failed(reply) => Some(reply),
             State::Sent | State::Refused(_) => None,
         }
     }
+}
+
+fn not_executed(cause: &str, backend: &Backend) -> Bytes {
+    backend.metrics.failures.not_executed.inc();
+    resp::error(&format!("ERR proxy: the command was not executed: {cause}"))
 }
 
 fn keys(call: &Call, backend: &Backend) -> Vec<Bytes> {

@@ -1,13 +1,20 @@
 //! Commands that concern several slots or all primaries.
 
+use std::{
+    hash::{BuildHasher as _, RandomState},
+    rc::Rc,
+};
+
 use bytes::Bytes;
 use indexmap::IndexMap;
 
+use super::info::Info;
 use crate::{
-    backend::{Backend, Call},
+    backend::{Backend, Call, Channel, Script},
     commands::{Combine, Command, Kind},
+    directory,
     near::Written,
-    resp::{self, Request, Value},
+    resp::{self, Protocol, Request, Value},
     topology::SLOTS,
 };
 
@@ -19,11 +26,21 @@ pub(super) struct Merge {
 }
 
 #[derive(Debug)]
-enum Rule {
+pub(super) enum Rule {
     /// With the part of each key.
     Combine(Combine, Vec<usize>),
     /// With the lowest slots of the scanned primary and of the next one.
-    Scan { shard: u16, next: Option<u16> },
+    Scan {
+        shard: u16,
+        next: Option<u16>,
+    },
+    Info(Info),
+    /// `CLIENT LIST`, with the lines of the proxy's own clients and its token.
+    Clients {
+        protocol: Protocol,
+        own: String,
+        token: String,
+    },
 }
 
 pub(super) type Parts = (Vec<Call>, Box<Merge>);
@@ -74,6 +91,7 @@ pub(super) fn to_all(
     request: &Request,
     command: &Command,
     combine: Combine,
+    scripts: &[Rc<Script>],
     shards: &[u16],
 ) -> Parts {
     let calls = shards.iter().map(|slot| Call {
@@ -84,6 +102,11 @@ pub(super) fn to_all(
             Kind::Flush => Written::All,
             _ => Written::Nothing,
         },
+        channel: match command.kind {
+            Kind::Kill => Channel::Urgent,
+            _ => Channel::Shared,
+        },
+        scripts: scripts.to_vec(),
         ..Call::default()
     });
     parts(calls.collect(), Rule::Combine(combine, Vec::new()))
@@ -108,13 +131,46 @@ pub(super) fn scan(request: &Request, shards: &[u16]) -> Result<Parts, &'static 
     Ok(parts(vec![call], Rule::Scan { shard, next }))
 }
 
-fn parts(calls: Vec<Call>, rule: Rule) -> Parts {
+pub(super) fn parts(calls: Vec<Call>, rule: Rule) -> Parts {
     let parts = calls.len();
     (calls, Box::new(Merge { parts, rule }))
 }
 
 impl Merge {
     pub(super) fn reply(&self, replies: &[&Bytes]) -> Bytes {
+        let successes = || replies.iter().filter(|reply| !resp::is_error(reply));
+        let texts = || -> Vec<_> {
+            let values = successes().filter_map(|reply| Value::parse(reply));
+            values
+                .map(|it| String::from_utf8_lossy(&it.text).into_owned())
+                .collect()
+        };
+        match &self.rule {
+            Rule::Info(info) => info.merge(&texts()),
+            Rule::Clients {
+                protocol,
+                own,
+                token,
+            } => {
+                let texts = texts();
+                let others = directory::others(texts.iter().flat_map(|it| it.lines()), token);
+                protocol.text(&format!("{own}{others}"))
+            }
+            // The shards without a running script say so.
+            Rule::Combine(Combine::AnySuccess, _) => {
+                let rank = |it: &&&Bytes| (resp::is_error(it), it.starts_with(b"-NOTBUSY"));
+                replies
+                    .iter()
+                    .min_by_key(rank)
+                    .map(|it| (*it).clone())
+                    .unwrap_or_default()
+            }
+            Rule::Combine(..) | Rule::Scan { .. } => self.of_all(replies),
+        }
+    }
+
+    /// The reply of a command that needs all its parts.
+    fn of_all(&self, replies: &[&Bytes]) -> Bytes {
         let Some(error) = replies.iter().find(|reply| resp::is_error(reply)) else {
             let merged = self.merge(replies);
             return merged
@@ -140,11 +196,16 @@ impl Merge {
         let (combine, order) = match &self.rule {
             Rule::Combine(combine, order) => (combine, order),
             Rule::Scan { shard, next } => return scanned(first, *shard, *next),
+            Rule::Info(_) | Rule::Clients { .. } => return None,
         };
         let elements: Option<Vec<Bytes>> = match combine {
-            Combine::First => return Some(first.frame.clone()),
-            Combine::FirstNotNull => {
-                let found = values.iter().find(|value| !value.text.is_empty());
+            Combine::First | Combine::AnySuccess => return Some(first.frame.clone()),
+            Combine::Random => {
+                let is_null =
+                    |it: &Value| it.frame.starts_with(b"$-") || it.frame.starts_with(b"_");
+                let chance = RandomState::new();
+                let found = values.iter().filter(|it| !is_null(it));
+                let found = found.min_by_key(|it| chance.hash_one(&it.frame));
                 return Some(found.unwrap_or(first).frame.clone());
             }
             Combine::Sum => {

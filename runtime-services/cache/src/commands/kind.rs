@@ -19,7 +19,9 @@ pub(crate) enum Kind {
     /// Goes to any primary. The field tells whether it has an effect.
     AnyNode(bool),
     AllPrimaries(Combine),
-    /// Goes to all primaries and deletes all keys.
+    /// Goes to all primaries, on a link that no running script holds up.
+    Kill,
+    /// Goes to all primaries and changes all keys.
     Flush,
     Scan,
     Subscription,
@@ -35,7 +37,10 @@ pub(crate) enum Combine {
     Sum,
     First,
     Concatenate,
-    FirstNotNull,
+    /// One of the replies that are not null, by chance.
+    Random,
+    /// Any reply that is no error.
+    AnySuccess,
     /// Each element is 1 if it is 1 in all replies.
     All,
 }
@@ -67,6 +72,8 @@ pub(crate) enum ScriptUse {
     /// The argument at this position is a script.
     Text(usize),
     Hash,
+    /// All arguments after the subcommand are hashes.
+    Hashes,
     Flush,
 }
 
@@ -76,6 +83,7 @@ impl ScriptUse {
             b"eval" | b"eval_ro" => Some(Self::Text(1)),
             b"script|load" => Some(Self::Text(2)),
             b"evalsha" | b"evalsha_ro" => Some(Self::Hash),
+            b"script|exists" => Some(Self::Hashes),
             b"script|flush" => Some(Self::Flush),
             _ => None,
         }
@@ -107,8 +115,26 @@ pub(super) const LOCAL: [(&str, Local, isize); 20] = [
 ];
 
 impl Kind {
-    pub(super) fn of(name: &[u8], flags: &Value, has_keys: bool) -> Self {
-        match str::from_utf8(name).unwrap_or_default() {
+    /// Treatment before a server without cluster mode. It can answer every command as a whole, except
+    /// for those that would change a link which other clients share.
+    pub(super) fn on_one_server(self, name: &str, categories: &Value) -> Self {
+        match name {
+            "ssubscribe" | "sunsubscribe" => Self::Subscription,
+            "swapdb" => Self::Flush,
+            "monitor" | "sync" | "psync" | "replconf" | "script|debug" | "migrate" => {
+                Self::Unsupported
+            }
+            _ => match self {
+                Self::Unsupported if categories.contains("@connection") => self,
+                Self::Unsupported | Self::AllPrimaries(_) | Self::Scan => Self::Keyed,
+                _ => self,
+            },
+        }
+    }
+
+    /// Treatment before a cluster.
+    pub(super) fn of(name: &str, flags: &Value, has_keys: bool) -> Self {
+        match name {
             "get" | "getrange" | "strlen" | "type" | "hget" | "hmget" | "hgetall" | "hexists"
             | "hlen" | "hkeys" | "hvals" | "lindex" | "llen" | "lrange" | "scard" | "sismember"
             | "smembers" | "zcard" | "zscore" | "zrange" => Self::Cacheable,
@@ -122,7 +148,8 @@ impl Kind {
             name if name.starts_with("command|") => Self::AnyNode(false),
             "dbsize" => Self::AllPrimaries(Combine::Sum),
             "keys" => Self::AllPrimaries(Combine::Concatenate),
-            "randomkey" => Self::AllPrimaries(Combine::FirstNotNull),
+            "randomkey" => Self::AllPrimaries(Combine::Random),
+            "script|kill" | "function|kill" => Self::Kill,
             "script|exists" => Self::AllPrimaries(Combine::All),
             "script|load" | "script|flush" | "function|load" | "function|delete"
             | "function|flush" => Self::AllPrimaries(Combine::First),

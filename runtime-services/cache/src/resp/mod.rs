@@ -17,10 +17,18 @@ pub(crate) const OK: Bytes = Bytes::from_static(b"+OK\r\n");
 /// Longest line with a number: a type, a sign, 19 digits and the line break.
 const HEADER_BYTES_MAX: usize = 23;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Protocol {
+    #[default]
     Resp2,
     Resp3,
+}
+
+/// The settings of a connection. Only clients with equal ones can share a link.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Session {
+    pub(crate) protocol: Protocol,
+    pub(crate) database: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -40,6 +48,22 @@ pub(crate) enum ProtocolError {
 }
 
 impl Protocol {
+    /// A session in database 0.
+    pub(crate) fn session(self) -> Session {
+        Session {
+            protocol: self,
+            database: 0,
+        }
+    }
+
+    /// A text for people, such as the reply to `INFO`.
+    pub(crate) fn text(self, text: &str) -> Bytes {
+        match self {
+            Self::Resp2 => string(text.as_bytes()),
+            Self::Resp3 => format!("={}\r\ntxt:{text}\r\n", text.len() + 4).into(),
+        }
+    }
+
     pub(crate) fn version(self) -> &'static str {
         match self {
             Self::Resp2 => "2",

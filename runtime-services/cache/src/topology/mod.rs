@@ -2,6 +2,7 @@
 
 mod slot;
 mod view;
+mod witnesses;
 
 use std::{
     collections::{HashSet, hash_map::Entry},
@@ -9,18 +10,25 @@ use std::{
     time::Instant,
 };
 
-pub(crate) use slot::SLOTS;
+use orlop_contract::cache::cluster_nodes;
+pub(crate) use orlop_contract::cache::cluster_nodes::SLOTS;
 pub(crate) use view::View;
 
-use crate::id::{Id, IdMap, Ids};
+use crate::{
+    id::{Id, IdMap, Ids},
+    resp::Session,
+};
 
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) address: SocketAddr,
     /// Link for heartbeats and invalidations.
     pub(crate) monitor: Option<Id>,
-    /// Links that all clients share, by protocol.
-    pub(crate) shared: [Option<Id>; 2],
+    /// Links that all clients share.
+    pub(crate) shared: Vec<(Session, Id)>,
+    pub(crate) is_sentinel: bool,
+    /// It has owed the reply to a heartbeat for too long.
+    pub(crate) is_silent: bool,
     /// Last reply on the present monitor link.
     pub(crate) view: Option<View>,
     pub(crate) tracking: Tracking,
@@ -65,6 +73,8 @@ pub(crate) struct Topology {
     pub(crate) version: u64,
     /// The server is no cluster. All keys then count as slot 0.
     pub(crate) is_standalone: bool,
+    /// A primary needs [`witnesses`].
+    pub(crate) has_sentinels: bool,
     /// A redirect has changed a slot since the last update.
     pub(crate) is_outdated: bool,
     /// Slot for commands without keys. All proxies choose the same one, so that `PUBLISH` counts
@@ -76,13 +86,14 @@ pub(crate) struct Topology {
 }
 
 impl Topology {
-    pub(crate) fn new() -> Self {
+    pub(crate) fn new(has_sentinels: bool) -> Self {
         Self {
             nodes: IdMap::default(),
             slots: vec![Slot::default(); SLOTS.into()],
             slot_counts: IdMap::default(),
             version: 0,
-            is_standalone: false,
+            is_standalone: has_sentinels,
+            has_sentinels,
             is_outdated: false,
             default_slot: 0,
             served_slots: 0,
@@ -101,6 +112,9 @@ impl Topology {
 
     /// The lowest slot of each primary, in ascending order. `None` if a slot has no known primary.
     pub(crate) fn shards(&self) -> Option<Vec<u16>> {
+        if self.is_standalone {
+            return Some(vec![0]);
+        }
         let (mut owners, mut shards) = (Vec::new(), Vec::new());
         for (number, slot) in (0..).zip(&self.slots) {
             let owner = slot.owner?;
@@ -110,6 +124,16 @@ impl Topology {
             }
         }
         Some(shards)
+    }
+
+    pub(crate) fn has_several_shards(&self) -> bool {
+        self.slot_counts.len() > 1
+    }
+
+    /// Whether the primary of the slot answers heartbeats.
+    pub(crate) fn is_served(&self, slot: u16) -> bool {
+        let owner = self.slot(slot).owner.and_then(|id| self.nodes.get(&id));
+        owner.is_some_and(|node| node.view.is_some() && !node.is_silent)
     }
 
     pub(crate) fn owns_slots(&self, node: Id) -> bool {
@@ -124,7 +148,9 @@ impl Topology {
         let node = Node {
             address,
             monitor: None,
-            shared: [None; 2],
+            shared: Vec::new(),
+            is_sentinel: false,
+            is_silent: false,
             view: None,
             tracking: Tracking::Off,
             confirmed: now,
@@ -144,7 +170,7 @@ impl Topology {
 
     /// Address of the target of a redirect from the node `source`.
     pub(crate) fn endpoint(&self, text: &str, source: Id) -> Option<SocketAddr> {
-        view::address(text).or_else(|| {
+        cluster_nodes::address(text).or_else(|| {
             let (host, port) = text.rsplit_once(':')?;
             let ip = if host.is_empty() {
                 self.nodes.get(&source)?.address.ip()
@@ -175,16 +201,20 @@ impl Topology {
     }
 
     /// Gives each slot to the node that claims it with the highest epoch. A slot that nobody claims
-    /// keeps its owner.
+    /// keeps its owner. With Sentinels, only the claim of a primary with witnesses counts.
     pub(crate) fn update(&mut self) {
+        let witnessed = witnesses::primary(&self.nodes);
         let unclaimed = |slot: &Slot| Slot {
-            owner: slot.owner,
+            owner: slot.owner.filter(|_| !self.has_sentinels),
             ..Slot::default()
         };
         let mut slots: Vec<_> = self.slots.iter().map(unclaimed).collect();
         let mut is_claimed = vec![false; slots.len()];
         for (id, node) in &self.nodes {
-            let Some(view) = &node.view else { continue };
+            let is_believed = !self.has_sentinels || witnessed == Some(*id);
+            let Some(view) = node.view.as_ref().filter(|_| is_believed) else {
+                continue;
+            };
             for number in view.slots.iter().cloned().flatten() {
                 let index = usize::from(number);
                 let was_owner = self.slots[index].owner == Some(*id);
@@ -252,14 +282,14 @@ mod tests {
         let text = format!("a {address}@1,name-{port} myself,master - 0 0 {epoch} up {slots}");
         let id = topology.node_at(address, Instant::now());
         let node = topology.nodes.get_mut(&id).unwrap();
-        (node.view, node.tracking) = (View::parse(&text, address), Tracking::On);
+        (node.view, node.tracking) = (View::of_cluster(&text, address), Tracking::On);
         topology.update();
         id
     }
 
     #[test]
     fn the_claim_with_the_highest_epoch_wins() {
-        let mut topology = Topology::new();
+        let mut topology = Topology::new(false);
         let old = report(&mut topology, 1, 1, "0-16383");
         let new = report(&mut topology, 2, 2, "7");
         report(&mut topology, 1, 1, "0-16383");
@@ -270,7 +300,7 @@ mod tests {
 
     #[test]
     fn a_node_owns_slots_until_its_last_one_has_another_owner() {
-        let mut topology = Topology::new();
+        let mut topology = Topology::new(false);
         let old = report(&mut topology, 1, 1, "0-1");
         let new = report(&mut topology, 2, 2, "0");
         assert!(topology.owns_slots(old) && topology.owns_slots(new));
@@ -280,7 +310,7 @@ mod tests {
 
     #[test]
     fn an_open_slot_and_a_new_epoch_start_a_generation() {
-        let mut topology = Topology::new();
+        let mut topology = Topology::new(false);
         report(&mut topology, 1, 1, "0-9");
         let before = *topology.slot(5);
         report(&mut topology, 1, 1, "0-9 [4->-b]");
@@ -292,7 +322,7 @@ mod tests {
 
     #[test]
     fn a_redirect_can_name_a_host_or_only_a_port() {
-        let mut topology = Topology::new();
+        let mut topology = Topology::new(false);
         let source = report(&mut topology, 1, 1, "0");
         let expected = Some(SocketAddr::from(([127, 0, 0, 1], 9)));
         assert_eq!(topology.endpoint("name-1:9", source), expected);

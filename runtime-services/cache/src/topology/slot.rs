@@ -1,6 +1,6 @@
 //! The slot of a key: <https://valkey.io/topics/cluster-spec/>.
 
-pub(crate) const SLOTS: u16 = 16_384;
+use super::SLOTS;
 
 /// CRC-16/XMODEM of each byte.
 const TABLE: [u16; 256] = {

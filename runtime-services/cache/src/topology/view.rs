@@ -1,11 +1,11 @@
-//! The reply to `CLUSTER NODES`.
+//! What a node says about itself in its reply to a heartbeat.
 
-use std::{
-    net::{IpAddr, SocketAddr},
-    ops::RangeInclusive,
-};
+use std::{net::SocketAddr, ops::RangeInclusive};
+
+use orlop_contract::cache::cluster_nodes;
 
 use super::SLOTS;
+use crate::resp::Value;
 
 /// What a node reports. Only its statement about its own slots is used, because gossip is late.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -14,66 +14,89 @@ pub(crate) struct View {
     pub(super) slots: Vec<RangeInclusive<u16>>,
     /// Slots whose keys move one by one.
     pub(super) open_slots: Vec<u16>,
-    /// All nodes, with their announced host names.
+    /// The nodes that it knows, with their announced host names.
     pub(super) members: Vec<(SocketAddr, String)>,
+    /// The primary from which a replica without cluster mode receives writes.
+    pub(super) follows: Option<SocketAddr>,
+    /// The primaries that a Sentinel names, each with the number of Sentinels that must agree.
+    pub(super) votes: Vec<(SocketAddr, usize)>,
 }
 
 impl View {
-    /// View of a primary that is no part of a cluster.
-    pub(crate) fn standalone() -> Self {
-        Self {
-            slots: vec![0..=SLOTS - 1],
-            ..Self::default()
-        }
-    }
-
     pub(crate) fn has_slots(&self) -> bool {
         !self.slots.is_empty()
     }
 
-    /// Parses the reply that came from `source`.
-    pub(crate) fn parse(text: &str, source: SocketAddr) -> Option<Self> {
+    /// Reads the reply to `CLUSTER NODES` that came from `source`.
+    pub(crate) fn of_cluster(text: &str, source: SocketAddr) -> Option<Self> {
         let mut view = Self::default();
-        for line in text.lines().filter(|line| !line.is_empty()) {
-            let fields: Vec<_> = line.split(' ').collect();
-            let [_, endpoint, flags, _, _, _, epoch, _, slots @ ..] = &fields[..] else {
-                return None;
-            };
-            let has = |flag| flags.split(',').any(|other| other == flag);
-            let mut names = endpoint.split(',');
-            let address = address(names.next()?.split('@').next()?);
-            if let Some(address) = address.filter(|_| !has("noaddr") && !has("handshake")) {
-                let name = names.next().unwrap_or_default();
-                view.members.push((address, name.to_owned()));
+        for line in cluster_nodes::parse(text).ok()? {
+            if let Some(address) = line.address.filter(|_| !line.has("handshake")) {
+                view.members.push((address, line.name.to_owned()));
             }
             // Another address can be a Service, whose next connection leads to another node.
-            if has("myself") && has("master") && address.is_none_or(|own| own == source) {
-                view.epoch = epoch.parse().ok()?;
-                slots.iter().try_for_each(|slots| view.add(slots))?;
+            let is_source = line.address.is_none_or(|own| own == source);
+            if line.has("myself") && line.has("master") && is_source {
+                view.open_slots = line.open_slots.iter().map(|(slot, _)| *slot).collect();
+                (view.epoch, view.slots) = (line.epoch, line.slots);
             }
         }
         view.members.sort();
         Some(view)
     }
 
-    /// Adds `5`, `5-9`, `[5->-node]` or `[5-<-node]`.
-    fn add(&mut self, text: &str) -> Option<()> {
-        let slot = |text: &str| text.parse().ok().filter(|slot| *slot < SLOTS);
-        if let Some(open) = text.strip_prefix('[') {
-            self.open_slots.push(slot(open.split('-').next()?)?);
-        } else {
-            let (first, last) = text.split_once('-').unwrap_or((text, text));
-            self.slots.push(slot(first)?..=slot(last)?);
+    /// Reads the reply to `HELLO` of a server without cluster mode. A primary has all slots.
+    pub(crate) fn of_greeting(reply: &Value) -> Option<Self> {
+        Some(Self::of_server(reply.get("role")?.text == "master"))
+    }
+
+    /// Reads the reply to `ROLE`: <https://valkey.io/commands/role/>.
+    pub(crate) fn of_role(reply: &Value) -> Option<Self> {
+        let mut view = Self::of_server(reply.items.first()?.text == "master");
+        let others = match &reply.items[..] {
+            [_, _offset, replicas] => {
+                let of_replica = |it: &Value| address(it.items.first()?, it.items.get(1)?);
+                replicas.items.iter().filter_map(of_replica).collect()
+            }
+            [_, host, port, state, _offset] => {
+                view.follows = address(host, port).filter(|_| state.text == "connected");
+                Vec::from_iter(view.follows)
+            }
+            _ => return None,
+        };
+        view.add_members(others);
+        Some(view)
+    }
+
+    /// Reads the reply to `SENTINEL MASTERS`.
+    pub(crate) fn of_sentinel(reply: &Value) -> Option<Self> {
+        let vote = |primary: &Value| {
+            let address = address(primary.get("ip")?, primary.get("port")?)?;
+            Some((address, primary.get("quorum")?.number()?))
+        };
+        let mut view = Self {
+            votes: reply.items.iter().map(vote).collect::<Option<_>>()?,
+            ..Self::default()
+        };
+        view.add_members(view.votes.iter().map(|(address, _)| *address).collect());
+        Some(view)
+    }
+
+    fn of_server(is_primary: bool) -> Self {
+        Self {
+            slots: Vec::from_iter(is_primary.then_some(0..=SLOTS - 1)),
+            ..Self::default()
         }
-        Some(())
+    }
+
+    fn add_members(&mut self, addresses: Vec<SocketAddr>) {
+        let members = addresses.into_iter().map(|it| (it, String::new()));
+        self.members.extend(members);
     }
 }
 
-/// Parses `ip:port`. Servers write IPv6 addresses without brackets.
-pub(super) fn address(text: &str) -> Option<SocketAddr> {
-    let (ip, port) = text.rsplit_once(':')?;
-    let ip: IpAddr = ip.trim_matches(['[', ']']).parse().ok()?;
-    Some(SocketAddr::new(ip, port.parse().ok()?))
+fn address(host: &Value, port: &Value) -> Option<SocketAddr> {
+    Some(SocketAddr::new(host.number()?, port.number()?))
 }
 
 #[cfg(test)]
@@ -88,7 +111,7 @@ c :0@0 slave,noaddr a 0 0 4 disconnected
 
     #[test]
     fn a_node_claims_only_its_own_slots() {
-        let view = View::parse(NODES, "127.0.0.1:7000".parse().unwrap()).unwrap();
+        let view = View::of_cluster(NODES, "127.0.0.1:7000".parse().unwrap()).unwrap();
         assert_eq!((view.epoch, &view.slots[..]), (4, &[0..=9, 12..=12][..]));
         assert_eq!(view.open_slots, [12]);
         let members = [("127.0.0.1:7000", "first"), ("[::1]:7001", "")];
@@ -98,7 +121,7 @@ c :0@0 slave,noaddr a 0 0 4 disconnected
 
     #[test]
     fn a_node_behind_another_address_only_names_the_members() {
-        let view = View::parse(NODES, "127.0.0.2:6379".parse().unwrap()).unwrap();
+        let view = View::of_cluster(NODES, "127.0.0.2:6379".parse().unwrap()).unwrap();
         assert_eq!((view.slots.len(), view.members.len()), (0, 2));
     }
 }

@@ -5,6 +5,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod frameworks;
 mod sessions;
 #[path = "../support/mod.rs"]
 mod support;

@@ -148,7 +148,7 @@ fn serve(stream: TcpStream, state: &Mutex<State>, requests: &Sender<(String, Tcp
         // The lock keeps an invalidation from preceding the reply to `CLIENT TRACKING`.
         let mut state = state.lock().unwrap();
         let reply = match request.split(' ').next().unwrap() {
-            "HELLO" => encode("version 7.0.0 mode cluster"),
+            "HELLO" => encode("server redis version 7.0.0 mode cluster"),
             "COMMAND" => commands(),
             "CLUSTER" => match &state.view {
                 Some(view) => format!("${}\r\n{view}\r\n", view.len()),

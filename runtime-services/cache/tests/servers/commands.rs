@@ -14,7 +14,7 @@ use crate::support::{
 };
 
 /// Each line is one pipeline.
-const PIPELINES: &str = "\
+pub(crate) const PIPELINES: &str = "\
 FLUSHALL;DBSIZE;RANDOMKEY;PING;PING a;ECHO b;SELECT 0;CLIENT GETNAME;CLIENT SETNAME n;CLIENT GETNAME
 SET a 1;SET b 2;SET c 3;get a;GET b;GET c;GET missing;INCR a;APPEND b x;DBSIZE;KEYS b*
 MSET a 1 b 2 c 3 a 4 near 5;MGET c missing a b a near;EXISTS a b a missing;TOUCH a b c
@@ -30,21 +30,19 @@ EVAL return·redis.call('incr',KEYS[1]) 1 near{a};EVAL return·{1,false,'x'} 0;E
 GET near{a};SCRIPT LOAD return·1;SCRIPT EXISTS e0e1f9fabfc9d4800c877a703b823ac0578ff8db 00
 EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 a;EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 c
 EVAL redis.call('incr',KEYS[1])·return·redis.error_reply('TRYAGAIN·later') 1 once;GET once
-SCRIPT FLUSH;EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 a;EVAL return·1 1 b
+SCRIPT FLUSH;EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 a;EVAL return·1 1 b;SCRIPT EXISTS e0e1f9fabfc9d4800c877a703b823ac0578ff8db
 EVALSHA E0E1F9FABFC9D4800C877A703B823AC0578FF8DB 1 a;MULTI;EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 c;EXEC
 MULTI;INCR near{a};GET near{a};PING;LPOP near{a};EXEC;GET near{a};MULTI;EXEC
 MULTI;SET a 2;DISCARD;MULTI;SET a 3;GET;EXEC;GET a;MULTI;BLPOP {a}none 0;EXEC
 WATCH a;GET a;MULTI;SET a 4;EXEC;WATCH a {a}2;SET a 5;MULTI;SET a 6;EXEC;GET a
-WATCH a;UNWATCH;SET a 7;WATCH {a}2;MULTI;SET a 8;EXEC;PUBLISH nobody m";
+WATCH a;UNWATCH;SET a 7;WATCH {a}2;MULTI;SET a 8;EXEC;PUBLISH nobody m
+MULTI;MULTI;WATCH a;EXEC;MULTI;SELECT 0;GET a;EXEC;SORT {c}l ALPHA;CONFIG GET maxmemory-policy;SCRIPT KILL";
 
 /// A cluster takes more than two seconds to start, so one test has all parts.
 #[test]
 #[ignore = "needs redis-server"]
 fn a_cluster_answers_as_one_server() {
     let (cluster, plain) = (Cluster::start(0), Server::standalone());
-    for node in &cluster.0 {
-        node.run("ACL SETUSER app +flushall +keys");
-    }
     let proxy = Proxy::start(cluster.0[0].address, near_cache(LONG_MILLIS));
     for protocol in ["2", "3"] {
         let (mut client, mut direct) = (proxy.connect(), Connection::open(plain.address));
@@ -80,9 +78,6 @@ fn keys_of_several_slots_are_refused_where_atomicity_is_promised(proxy: &Proxy) 
         "WATCH a b;MULTI;DEL a;EXEC",
         &format!("{cross};+OK;+QUEUED;*-1"),
     );
-    // Valkey 9 has other texts for these errors.
-    let nested = "-ERR MULTI calls can not be nested;-ERR WATCH inside MULTI is not allowed";
-    client.expect("MULTI;MULTI;WATCH a;EXEC", &format!("+OK;{nested};*[]"));
     client.expect("MGET a b", "*[1 2]");
     for command in ["MONITOR", "WAIT 1 0", "SSUBSCRIBE a", "SCRIPT DEBUG YES"] {
         assert!(

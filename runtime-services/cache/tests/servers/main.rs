@@ -6,6 +6,9 @@ mod commands;
 mod connections;
 mod disruptions;
 mod near;
+mod replicated;
 mod resizing;
+mod shards;
 #[path = "../support/mod.rs"]
 mod support;
+mod tls;

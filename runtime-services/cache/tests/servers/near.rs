@@ -56,7 +56,6 @@ fn a_key_is_not_returned_after_its_expiry_although_the_server_has_not_deleted_it
 #[ignore = "needs redis-server"]
 fn a_destination_that_the_server_does_not_declare_is_read_after_its_write() {
     let server = Server::standalone();
-    server.run("ACL SETUSER app +sort");
     let proxy = Proxy::start(server.address, near_cache(LONG_MILLIS));
     proxy.until_cached("LLEN near", ":0");
     proxy

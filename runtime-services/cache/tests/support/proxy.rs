@@ -62,10 +62,15 @@ impl Proxy {
         }
     }
 
-    /// Timeouts that the configuration does not set are longer than any test.
+    /// Timeouts that the configuration does not set are longer than any test. Its field `files` has
+    /// further files for the folder of the binding.
     pub(crate) fn spawn(node: SocketAddr, mut config: Value) -> Process {
         let directory = Directory::new();
         config["bindingPath"] = json!(".");
+        let files = config.as_object_mut().unwrap().remove("files");
+        for (name, content) in files.iter().flat_map(|it| it.as_object().unwrap()) {
+            fs::write(directory.0.join(name), content.as_str().unwrap()).unwrap();
+        }
         for name in [
             "replyMillis",
             "retryMillis",
@@ -122,6 +127,10 @@ impl Proxy {
 
     pub(crate) fn disconnects(&self, reason: &str) -> u64 {
         self.metric(&format!("disconnects_total{{reason=\"{reason}\"}}"))
+    }
+
+    pub(crate) fn conflicts(&self, reason: &str) -> u64 {
+        self.metric(&format!("conflicts_total{{reason=\"{reason}\"}}"))
     }
 
     /// Reads until the reply comes from the near cache.

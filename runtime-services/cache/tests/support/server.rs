@@ -50,7 +50,8 @@ impl Server {
              repl-diskless-sync-delay 0\nenable-debug-command local\n\
              requirepass {PASSWORD}\nmasterauth {PASSWORD}\n\
              user app on >{PASSWORD} ~* &* +@all -@admin -@dangerous +info +cluster|nodes \
-             +cluster|slots +cluster|shards +cluster|info +cluster|keyslot\n"
+             +cluster|slots +cluster|shards +cluster|info +cluster|keyslot +keys +flushdb +flushall \
+             +swapdb +sort +sort_ro +restore +role +lastsave +config|get +client|list\n"
         );
         fs::write(directory.0.join("server.conf"), config).unwrap();
         let mut process = Process::start(&mut command(), directory);
@@ -63,6 +64,36 @@ impl Server {
             address: SocketAddr::from(([127, 0, 0, 1], port)),
             bus_port,
         }
+    }
+
+    /// A Sentinel that watches this primary, and never takes it for lost.
+    pub(crate) fn sentinel(primary: SocketAddr, quorum: usize) -> Self {
+        let (directory, port, watched) = (Directory::new(), free_port(), primary.port());
+        let config = format!(
+            "port {port}\nbind 127.0.0.1\nrequirepass {PASSWORD}\nuser app on >{PASSWORD} +sentinel|masters\n\
+             sentinel monitor cache 127.0.0.1 {watched} {quorum}\nsentinel auth-pass cache {PASSWORD}\n\
+             sentinel down-after-milliseconds cache 600000\n"
+        );
+        fs::write(directory.0.join("server.conf"), config).unwrap();
+        let process = Process::start(command().arg("--sentinel"), directory);
+        until("the Sentinel starts", || process.log().contains("+monitor"));
+        Self {
+            process,
+            address: SocketAddr::from(([127, 0, 0, 1], port)),
+            bus_port: 0,
+        }
+    }
+
+    pub(crate) fn follow(&self, primary: &Self) {
+        self.run(&format!("REPLICAOF 127.0.0.1 {}", primary.address.port()));
+        self.until_in_sync();
+    }
+
+    pub(crate) fn until_in_sync(&self) {
+        until("the replica follows", || {
+            self.ask("INFO replication")
+                .contains("master_link_status:up")
+        });
     }
 
     /// Kills the server and starts it with its place in the cluster.
@@ -184,11 +215,7 @@ impl Cluster {
                 .lines()
                 .any(|line| line.starts_with(&id) && line.contains(&role))
         });
-        until("the replica follows", || {
-            self.0[replica]
-                .ask("INFO replication")
-                .contains("master_link_status:up")
-        });
+        self.0[replica].until_in_sync();
     }
 
     /// Makes a replica the primary without a loss of writes. These are the steps of

@@ -32,6 +32,11 @@ pub const REDIS_URL: &str = "REDIS_URL";
 /// Environment variable with the addresses of a cluster's nodes: `host:port`, separated by commas.
 /// The credentials are those of [`REDIS_URL`].
 pub const REDIS_NODES: &str = "REDIS_NODES";
+/// Optional variable that replaces [`REDIS_URL`] if that leads to a proxy. A proxy hides failovers,
+/// which the API must notice.
+pub const REDIS_DIRECT_URL: &str = "REDIS_DIRECT_URL";
+/// Optional variable with the certificate of a private authority for `rediss://`, in PEM.
+pub const REDIS_CA: &str = "REDIS_CA";
 /// Environment variable with the address of the broker: `amqp://user:password@host:port/vhost`.
 /// Required if a type declares events.
 pub const AMQP_URL: &str = "AMQP_URL";
