@@ -1,12 +1,13 @@
-//! CacheTier: a Valkey Cluster.
+//! CacheTier: Valkey, with or without shards, or a cache that runs elsewhere.
 
 mod proxy;
 
 use kube::CustomResource;
+use orlop_contract::cache::Conflict;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub use self::proxy::{CacheProxy, NearCache};
+pub use self::proxy::{CacheProxy, CacheTls, NearCache, Plaintext};
 use crate::{
     Duration, Quantity,
     pod::{PodOptions, Resources},
@@ -25,7 +26,7 @@ use crate::{
     status = "CacheTierStatus",
     category = "orlop",
     derive = "PartialEq",
-    doc = "Cache with the Redis protocol: a cluster of shards with replicas.",
+    doc = "Cache with the Redis protocol: a primary with replicas, or a cluster of shards.",
     validation = kube::core::Rule::new(
         "self.metadata.name.size() <= 47 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')"
     ).message("`metadata.name` must be at most 47 lowercase letters, digits and dashes, start with a letter and not end with a dash"),
@@ -33,12 +34,35 @@ use crate::{
     printcolumn(name = "Endpoint", type_ = "string", json_path = ".status.endpoint")
 )]
 #[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = [
+    {
+        "rule": "has(self.valkey) != has(self.external)",
+        "message": "exactly one of `valkey`, `external` must be set"
+    },
+    {
+        "rule": "!has(self.external) || !(has(self.zoneMajority) || has(self.deletion))",
+        "message": "`zoneMajority` and `deletion` must not be set with `external`, because Orlop does not run that cache"
+    },
+    {
+        "rule": format!("!({}) || !(has(self.zoneMajority) || has(self.proxy) && has(self.proxy.replicas) && self.proxy.replicas == 0)", is_replicated("self")),
+        "message": "with `mode: Replicated`, `zoneMajority` must not be set, and the proxy must have pods, because it finds the primary"
+    },
+    {
+        "rule": format!("has(self.valkey) == has(oldSelf.valkey) && ({}) == ({})", is_replicated("self"), is_replicated("oldSelf")),
+        "message": CacheMode::CHANGE_REFUSED
+    }
+]))]
 pub struct CacheTierSpec {
-    /// Valkey Cluster.
-    pub valkey: Valkey,
+    /// Valkey that Orlop runs. Exactly one of `valkey` and `external` must be set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub valkey: Option<Valkey>,
 
-    /// Proxy that presents the cluster as one plain server. Default: 2 pods for a new cache. An
-    /// existing cache without a proxy gets one with `proxy: {}`.
+    /// A Valkey or Redis that runs elsewhere. Exactly one of `valkey` and `external` must be set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external: Option<ExternalCache>,
+
+    /// Proxy that presents the nodes as one plain server. Default: 2 pods for a new cache with
+    /// `valkey`. Any other cache gets one with `proxy: {}`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proxy: Option<CacheProxy>,
 
@@ -78,6 +102,35 @@ impl CacheTierSpec {
     }
 }
 
+/// CEL expression: the spec in this variable has `mode: Replicated`.
+fn is_replicated(spec: &str) -> String {
+    format!("has({spec}.valkey) && has({spec}.valkey.mode) && {spec}.valkey.mode == 'Replicated'")
+}
+
+/// A cache that runs elsewhere.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ExternalCache {
+    /// Secret with the key `uri`, such as `rediss://user:password@host:6379`. The key `ca.crt`
+    /// contains the certificate of a private authority.
+    #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
+    pub secret_name: String,
+}
+
+/// How the nodes of a cache share its keys.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub enum CacheMode {
+    #[default]
+    Sharded,
+    Replicated,
+}
+
+impl CacheMode {
+    /// Why the mode of a cache cannot change, with the steps that lead to the other mode.
+    pub const CHANGE_REFUSED: &str = "`valkey.mode` and `external` of an existing cache cannot be changed, because its keys would not move; add a cache with another name, copy the keys that you need as docs/caches.md shows, change `uses` to the new cache, and then remove this one";
+}
+
 /// Whether one zone may contain half of the primaries or more.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
@@ -87,10 +140,20 @@ pub enum ZoneMajority {
     Allow,
 }
 
-/// Valkey Cluster of `shards` primaries, each with `replicasPerShard` replicas.
+/// Valkey with one primary or with `shards` primaries, each with `replicasPerShard` replicas.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = [{
+    "rule": "has(self.mode) && self.mode == 'Replicated' ? !has(self.shards) : !has(self.keyspaceEvents)",
+    "message": "`shards` needs `mode: Sharded`, and `keyspaceEvents` needs `mode: Replicated`"
+}]))]
 pub struct Valkey {
+    /// `Replicated` is one primary with replicas, which every client and job queue can use. `Sharded`
+    /// is a Valkey Cluster, which can grow beyond one node but has no transactions across shards and
+    /// only database 0. It cannot be changed. Default: `Sharded`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mode: Option<CacheMode>,
+
     /// Container image that is compatible with the official one, version 8 or newer. Default: the
     /// image that Orlop provides.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -131,6 +194,12 @@ pub struct Valkey {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub eviction_policy: Option<EvictionPolicy>,
 
+    /// Changes of keys that are published, as in Valkey's `notify-keyspace-events`, for example `Ex`
+    /// for expired keys. Only with `mode: Replicated`. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 16), regex(pattern = rules::KEYSPACE_EVENTS))]
+    pub keyspace_events: Option<String>,
+
     /// CPU and memory of each node. The memory limit should be at least 2 times `memory`. Default:
     /// requests of 50m CPU and of `memory` plus 64Mi, and a memory limit of more than 2 times
     /// `memory`.
@@ -145,8 +214,16 @@ impl Valkey {
     pub const DEFAULT_STORAGE: &str = "1Gi";
 
     #[must_use]
+    pub fn mode(&self) -> CacheMode {
+        self.mode.unwrap_or_default()
+    }
+
+    #[must_use]
     pub fn shards(&self) -> i32 {
-        self.shards.unwrap_or(Self::DEFAULT_SHARDS)
+        match self.mode() {
+            CacheMode::Sharded => self.shards.unwrap_or(Self::DEFAULT_SHARDS),
+            CacheMode::Replicated => 1,
+        }
     }
 
     #[must_use]
@@ -241,13 +318,18 @@ crate::status! {
         /// Decisions about the nodes of the cluster. They are recorded before a node gets any key.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub formation: Option<CacheFormation>,
+        /// Kinds of commands that the proxy has refused in the last ten minutes, because they need a
+        /// cache without shards.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        #[schemars(length(max = 3))]
+        pub conflicts: Vec<Conflict>,
         /// Address inside the cluster, without credentials.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub endpoint: Option<String>,
         /// Secret with the address and the credentials of the cache.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub binding: Option<BindingReference>,
-        /// Values in use, including defaults.
+        /// Values in use, including defaults. Absent for an external cache.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub effective: Option<EffectiveCache>,
     }
@@ -259,7 +341,8 @@ crate::status! {
 pub struct CacheFormation {
     /// Whether the cluster has been complete.
     pub phase: FormationPhase,
-    /// Index of the first primary of each shard, counted from 0.
+    /// Index of the first primary of each shard, counted from 0. With `mode: Replicated` it is the
+    /// last known primary.
     #[schemars(length(max = 16))]
     pub primaries: Vec<i32>,
     /// Number of replicas of each primary, including those that are still to be removed. If absent,
@@ -296,7 +379,7 @@ pub struct CacheNode {
     /// Number of hash slots of a primary, out of 16,384.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slots: Option<i32>,
-    /// Configuration epoch of a primary. It grows with each failover and each move of slots.
+    /// Epoch of a primary. It changes with each failover and each move of slots.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub epoch: Option<i64>,
     /// Whether the node answers as a member of the cluster.
@@ -315,6 +398,9 @@ pub enum CacheRole {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EffectiveCache {
+    /// How the nodes share the keys. Absent for `Sharded`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mode: Option<CacheMode>,
     /// Container image of the nodes.
     pub image: String,
     /// Number of shards. It changes when a resizing is complete.

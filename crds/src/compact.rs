@@ -14,16 +14,35 @@ const DESCRIPTIONS_BYTES_MIN: usize = 120;
 /// The field that users know best. Its types keep their descriptions.
 const FIRST: &str = "services";
 
-/// Describes each type and field once. A repetition says where, so that `kubectl explain`
-/// still leads to every description. Nothing changes for validation.
+/// The largest kind, and the kinds of its components whose descriptions it does not repeat.
+const APPLICATION: &str = "appplatforms";
+const TIERS: [&str; 3] = ["databasetiers", "cachetiers", "brokertiers"];
+
+/// The definitions of all kinds, in which each type and field is described once. A repetition says
+/// where, so that `kubectl explain` still leads to every description. Nothing changes for validation.
 #[must_use]
-pub fn compact(mut definition: CustomResourceDefinition) -> CustomResourceDefinition {
-    let plural = definition.spec.names.plural.clone();
-    let schemas = definition.spec.versions.iter_mut();
-    for schema in schemas.filter_map(|it| it.schema.as_mut()?.open_api_v3_schema.as_mut()) {
-        describe_once(schema, &plural, &mut Vec::new());
+pub fn compact_definitions() -> Vec<CustomResourceDefinition> {
+    let mut definitions = crate::definitions();
+    let mut ordered: Vec<_> = definitions.iter_mut().collect();
+    ordered.sort_by_key(|it| it.spec.names.plural == APPLICATION);
+    let mut of_tiers = Vec::new();
+    for definition in ordered {
+        let plural = definition.spec.names.plural.as_str();
+        let mut described = Vec::new();
+        let others = if plural == APPLICATION {
+            &of_tiers[..]
+        } else {
+            &[]
+        };
+        let schemas = definition.spec.versions.iter_mut();
+        for schema in schemas.filter_map(|it| it.schema.as_mut()?.open_api_v3_schema.as_mut()) {
+            describe_once(schema, plural, others, &mut described);
+        }
+        if TIERS.contains(&plural) {
+            of_tiers.extend(described);
+        }
     }
-    definition
+    definitions
 }
 
 /// A field whose descriptions stay.
@@ -34,15 +53,26 @@ struct Described {
     below: String,
 }
 
-/// The recursion ends because no type contains itself.
-fn describe_once(schema: &mut JSONSchemaProps, path: &str, described: &mut Vec<Described>) {
+/// `others` are fields of other kinds. The recursion ends because no type contains itself.
+fn describe_once(
+    schema: &mut JSONSchemaProps,
+    path: &str,
+    others: &[Described],
+    described: &mut Vec<Described>,
+) {
     let mut fields: Vec<_> = fields(schema).collect();
     fields.sort_by_key(|(name, _)| *name != FIRST);
     for (name, field) in fields {
         let (path, mut undescribed) = (format!("{path}.{name}"), field.clone());
         let below = take_descriptions(&mut undescribed);
         let own = field.description.clone().unwrap_or_default();
-        let same_type = || described.iter().filter(|it| it.below == below);
+        let others = if name == FIRST { &[] } else { others };
+        let same_type = || {
+            described
+                .iter()
+                .chain(others)
+                .filter(|it| it.below == below)
+        };
         let same_field = same_type().find(|it| it.own == own);
         let reference = match (same_field, same_type().next()) {
             (Some(first), _) if own.len() + below.len() >= DESCRIPTIONS_BYTES_MIN => {
@@ -52,7 +82,7 @@ fn describe_once(schema: &mut JSONSchemaProps, path: &str, described: &mut Vec<D
                 format!("{own} Fields: see `{}`.", first.path)
             }
             _ => {
-                describe_once(field, &path, described);
+                describe_once(field, &path, others, described);
                 described.push(Described { path, own, below });
                 continue;
             }
@@ -91,25 +121,32 @@ mod tests {
         schema.unwrap().open_api_v3_schema.unwrap()
     }
 
-    /// The description that a user finds by following the references.
-    fn explain(root: &mut JSONSchemaProps, path: &[&str]) -> String {
-        let mut schema = &mut *root;
-        for (index, name) in path.iter().enumerate() {
+    type Roots = std::collections::BTreeMap<String, JSONSchemaProps>;
+
+    fn roots(definitions: &[CustomResourceDefinition]) -> Roots {
+        let named = |it: &CustomResourceDefinition| (it.spec.names.plural.clone(), root(it));
+        definitions.iter().map(named).collect()
+    }
+
+    /// The description that a user finds by following the references. A path starts with the kind.
+    fn explain(roots: &mut Roots, path: &[&str]) -> String {
+        let mut schema = roots.get_mut(path[0]).unwrap();
+        for (index, name) in path.iter().enumerate().skip(1) {
             schema = fields(schema).find(|(it, _)| it == name).unwrap().1;
             let own = schema.description.clone().unwrap();
             let of_fields = own
                 .split_once(" Fields: see `")
                 .filter(|_| index + 1 < path.len());
             if let Some(other) = own.strip_prefix("See `").or(of_fields.map(|it| it.1)) {
-                let other = other.trim_end_matches("`.").split('.').skip(1);
+                let other = other.trim_end_matches("`.").split('.');
                 let path: Vec<_> = other.chain(path[index + 1..].iter().copied()).collect();
-                return explain(root, &path);
+                return explain(roots, &path);
             }
         }
         schema.description.clone().unwrap()
     }
 
-    fn assert_described(full: &mut JSONSchemaProps, path: &[&str], compact: &mut JSONSchemaProps) {
+    fn assert_described(full: &mut JSONSchemaProps, path: &[&str], compact: &mut Roots) {
         for (name, field) in fields(full) {
             let path = [path, &[name.as_str()]].concat();
             let found = explain(compact, &path);
@@ -123,9 +160,10 @@ mod tests {
 
     #[test]
     fn every_description_can_be_found_and_nothing_else_changes() {
-        for definition in crate::definitions() {
-            let (mut full, mut small) = (root(&definition), root(&compact(definition)));
-            assert_described(&mut full, &[], &mut small);
+        let mut compact = roots(&compact_definitions());
+        for (plural, mut full) in roots(&crate::definitions()) {
+            assert_described(&mut full, &[&plural], &mut compact);
+            let mut small = compact[&plural].clone();
             take_descriptions(&mut full);
             take_descriptions(&mut small);
             assert_eq!(small, full);
@@ -135,7 +173,7 @@ mod tests {
     /// A tenth of the 256 KiB is left, for example for the annotations of other tools.
     #[test]
     fn every_definition_fits_into_the_annotation_of_kubectl() {
-        for definition in crate::definitions().into_iter().map(compact) {
+        for definition in compact_definitions() {
             let size = serde_json::to_string(&definition).unwrap().len();
             assert!(size < 230_000, "{:?}: {size}", definition.metadata.name);
         }

@@ -41,7 +41,7 @@ pub use backup::{Backup, BackupSpec, BackupStatus};
 pub use broker_tier::{BrokerTier, BrokerTierSpec, BrokerTierStatus};
 pub use cache_tier::{CacheTier, CacheTierSpec, CacheTierStatus};
 pub use cause::RootCause;
-pub use compact::compact;
+pub use compact::compact_definitions;
 pub use condition::ConditionType;
 pub use database_tier::{DatabaseTier, DatabaseTierSpec, DatabaseTierStatus};
 pub use orlop_contract::{Duration, duration};
@@ -73,7 +73,7 @@ macro_rules! for_each_kind {
 }
 
 /// The definitions of all kinds, in the order in which they are installed. A cluster gets them in
-/// their [`compact`] form.
+/// the form of [`compact_definitions`].
 #[must_use]
 pub fn definitions() -> Vec<CustomResourceDefinition> {
     macro_rules! definitions {

@@ -80,6 +80,8 @@ pub(crate) const ADDRESS_RANGE: &str =
     "^([0-9]{1,3}(\\.[0-9]{1,3}){3}(/[0-9]{1,2})?|[0-9a-f]*:[0-9a-f:]+(/[0-9]{1,3})?)$";
 /// Prefix of the keys in a cache. A `{` would change the slot of a key.
 pub(crate) const KEY_PREFIX: &str = "^[-a-zA-Z0-9_.:/]+$";
+/// The letters of Valkey's `notify-keyspace-events`.
+pub(crate) const KEYSPACE_EVENTS: &str = "^[KEg$lshzxetdmnA]+$";
 
 /// CEL rule for the name of an object whose own objects add a suffix to it.
 pub(crate) const SHORT_NAME: &str =
@@ -398,6 +400,7 @@ pub(crate) fn immutable(field: &str, default: &str, object: &str) -> Value {
 #[must_use]
 pub fn pattern_meaning(pattern: &str) -> Option<&'static str> {
     Some(match pattern {
+        KEYSPACE_EVENTS => "letters of `notify-keyspace-events`, such as `Ex`",
         LABEL => {
             "lowercase letters, digits and dashes, starting with a letter and not ending with a dash"
         }

@@ -1581,23 +1581,15 @@ spec:
                   description: Message broker of the application.
                   properties:
                     deletion:
-                      description: |-
-                        Whether messages and credentials stay when this object is deleted. A new object with the
-                        same name uses them again. Default: `Keep`.
+                      description: See `brokertiers.spec.deletion`.
                       enum:
                       - Keep
                       - Delete
                       type: string
                     external:
-                      description: |-
-                        A broker that runs elsewhere. It is a Kafka if `kafka` is set, and otherwise a RabbitMQ. The
-                        declared queues or topics are created on it. Default: Orlop runs the broker.
+                      description: See `brokertiers.spec.external`.
                       properties:
                         secretName:
-                          description: |-
-                            Secret with its address and credentials. RabbitMQ needs `uri` and `management-uri`. Kafka
-                            needs `bootstrap-servers` and `security-protocol`, and for SASL `sasl-mechanism`, `username`
-                            and `password`. `ca.crt` contains the certificate of a private authority.
                           maxLength: 253
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -1624,20 +1616,14 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     kafka:
-                      description: Kafka with its topics. One of `rabbitmq`, `kafka` and `external` must be set.
+                      description: See `brokertiers.spec.kafka`.
                       properties:
                         image:
-                          description: |-
-                            Container image that is compatible with `apache/kafka`, version 4.0 or newer. Default: the
-                            image that Orlop provides.
                           maxLength: 512
                           minLength: 1
                           pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                           type: string
                         nodes:
-                          description: |-
-                            Number of nodes: 1 or 3. Three survive the loss of one zone. It cannot change later.
-                            Default: 1.
                           format: int32
                           maximum: 3.0
                           minimum: 1.0
@@ -1646,9 +1632,6 @@ spec:
                           - message: must be 1 or 3, because Kafka needs a majority of the nodes
                             rule: self % 2 == 1
                         resources:
-                          description: |-
-                            CPU and memory of each node. Half of the memory is for the heap of Java. Default: requests
-                            of 100m CPU and 1Gi memory, and a limit of 1Gi memory. Fields: see `appplatforms.spec.services.initContainers.resources`.
                           properties:
                             limits:
                               properties:
@@ -1683,9 +1666,6 @@ spec:
                           - message: "`requests.memory` must be less than or equal to `limits.memory`"
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                         storage:
-                          description: |-
-                            Size of the volume of each node, which has a copy of all topics. It can grow if the storage
-                            class allows it. Default: 4Gi.
                           maxLength: 20
                           minimum: 0.0
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -1696,25 +1676,19 @@ spec:
                               quantity(string(self)).compareTo(quantity('512Mi')) >= 0 &&
                               quantity(string(self)).compareTo(quantity('16Ti')) <= 0
                         storageClassName:
-                          description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
                           maxLength: 253
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           type: string
                         topics:
-                          description: |-
-                            Topics of the broker. A topic that is removed from this list stays with its records.
-                            Default: none.
                           items:
                             description: >-
                               Log of records. Records with the same key are in the same partition, and keep
                               their order.
                             properties:
                               deadLetter:
-                                description: "Jobs that failed in all attempts. Default: the defaults of its settings."
                                 properties:
                                   keep:
-                                    description: "Time after which a dead letter is deleted. Default: 336h."
                                     maxLength: 32
                                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                     type: string
@@ -1723,21 +1697,16 @@ spec:
                                       rule: duration(self) >= duration('1m') && duration(self) <= duration('1176h')
                                 type: object
                               name:
-                                description: Name of the topic. The topic `<name>.dead` belongs to it.
                                 maxLength: 200
                                 minLength: 1
                                 pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9._]*$
                                 type: string
                               partitions:
-                                description: |-
-                                  Number of partitions, which is the largest number of jobs that run at the same time. It can
-                                  only grow, and keys then move to other partitions. Default: 6.
                                 format: int32
                                 maximum: 1000.0
                                 minimum: 1.0
                                 type: integer
                               retention:
-                                description: "Time after which a record is deleted, also if nobody has read it. Default: 168h."
                                 maxLength: 32
                                 pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                 type: string
@@ -1745,18 +1714,13 @@ spec:
                                 - message: must be at least 1m and at most 87600h
                                   rule: duration(self) >= duration('1m') && duration(self) <= duration('87600h')
                               retry:
-                                description: |-
-                                  Further attempts at failed jobs. Later records of the partition wait meanwhile. Default: the
-                                  defaults of its settings.
                                 properties:
                                   attempts:
-                                    description: "Number of attempts at a job, including the first one. Default: 5."
                                     format: int32
                                     maximum: 20.0
                                     minimum: 1.0
                                     type: integer
                                   backoff:
-                                    description: "Delay before the second attempt. It doubles with each further attempt. Default: 2s."
                                     maxLength: 32
                                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                     type: string
@@ -1764,7 +1728,6 @@ spec:
                                     - message: must be at least 100ms and at most 24h
                                       rule: duration(self) >= duration('100ms') && duration(self) <= duration('24h')
                                   maxBackoff:
-                                    description: "Longest delay between two attempts. Default: 5m."
                                     maxLength: 32
                                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                     type: string
@@ -1810,22 +1773,14 @@ spec:
                           self.all(key, key.size() <= 317 &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     rabbitmq:
-                      description: >-
-                        RabbitMQ with quorum queues. One of `rabbitmq`, `kafka` and `external` must be
-                        set.
+                      description: See `brokertiers.spec.rabbitmq`.
                       properties:
                         image:
-                          description: |-
-                            Container image that is compatible with the official one, version 4.1 or newer. Default: the
-                            image that Orlop provides.
                           maxLength: 512
                           minLength: 1
                           pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                           type: string
                         nodes:
-                          description: |-
-                            Number of nodes: 1, 3 or 5. Three survive the loss of one zone. It can change in both
-                            directions while the broker runs. Default: 1.
                           format: int32
                           maximum: 5.0
                           minimum: 1.0
@@ -1834,16 +1789,12 @@ spec:
                           - message: must be 1, 3 or 5, because a queue needs a majority of the nodes
                             rule: self % 2 == 1
                         queues:
-                          description: |-
-                            Queues of the broker. A queue that is removed from this list stays with its messages.
-                            Default: none.
                           items:
                             description: >-
                               Durable, replicated queue. Failed jobs are tried again, and then become dead
                               letters.
                             properties:
                               deadLetter:
-                                description: See `appplatforms.spec.brokers.kafka.topics.deadLetter`.
                                 properties:
                                   keep:
                                     maxLength: 32
@@ -1854,13 +1805,11 @@ spec:
                                       rule: duration(self) >= duration('1m') && duration(self) <= duration('1176h')
                                 type: object
                               name:
-                                description: Name of the queue. The queues `<name>.retry.<n>` and `<name>.dead` belong to it.
                                 maxLength: 40
                                 minLength: 1
                                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                                 type: string
                               retry:
-                                description: "Further attempts at failed jobs. Default: the defaults of its settings. Fields: see `appplatforms.spec.brokers.kafka.topics.retry`."
                                 properties:
                                   attempts:
                                     format: int32
@@ -1894,9 +1843,6 @@ spec:
                           - name
                           x-kubernetes-list-type: map
                         resources:
-                          description: |-
-                            CPU and memory of each node. Default: requests of 100m CPU and 512Mi memory, and a limit of
-                            512Mi memory. Fields: see `appplatforms.spec.services.initContainers.resources`.
                           properties:
                             limits:
                               properties:
@@ -1931,7 +1877,6 @@ spec:
                           - message: "`requests.memory` must be less than or equal to `limits.memory`"
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                         storage:
-                          description: "Size of the volume of each node. It can grow if the storage class allows it. Default: 1Gi."
                           maxLength: 20
                           minimum: 0.0
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -1942,7 +1887,6 @@ spec:
                               quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                               quantity(string(self)).compareTo(quantity('16Ti')) <= 0
                         storageClassName:
-                          description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
                           maxLength: 253
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2010,27 +1954,18 @@ spec:
                   description: Cache of the application.
                   properties:
                     classes:
-                      description: |-
-                        Classes of keys with their time to live. The types of an API refer to them. The class with
-                        the longest matching prefix applies. Default: none.
+                      description: See `cachetiers.spec.classes`.
                       items:
                         description: Class of keys, and its use of the near cache.
                         properties:
                           name:
-                            description: Name of the class, unique in the cache.
                             maxLength: 20
                             minLength: 1
                             pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                             type: string
                           nearCache:
-                            description: |-
-                              Lets the proxy answer reads of these keys from its memory. Default: each read goes to a
-                              node.
                             properties:
                               stale:
-                                description: |-
-                                  Time for which the proxy returns an outdated value while it reads the new one. It adds to
-                                  `proxy.maxAge`. Default: none.
                                 maxLength: 32
                                 pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                 type: string
@@ -2038,7 +1973,6 @@ spec:
                                 - message: must be at least 1ms and at most 1h
                                   rule: duration(self) >= duration('1ms') && duration(self) <= duration('1h')
                               ttl:
-                                description: "Time after which the proxy reads an unchanged value again. Default: `ttl` of the class."
                                 maxLength: 32
                                 pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                 type: string
@@ -2047,13 +1981,11 @@ spec:
                                   rule: duration(self) >= duration('100ms') && duration(self) <= duration('8760h')
                             type: object
                           prefix:
-                            description: Prefix of the keys, for example `product:`.
                             maxLength: 64
                             minLength: 1
                             pattern: ^[-a-zA-Z0-9_.:/]+$
                             type: string
                           ttl:
-                            description: Time to live of an entry.
                             maxLength: 32
                             pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                             type: string
@@ -2071,13 +2003,22 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     deletion:
-                      description: |-
-                        Whether entries and credentials stay when this object is deleted. A new object with the same
-                        name uses them again. Default: `Keep`.
+                      description: See `cachetiers.spec.deletion`.
                       enum:
                       - Keep
                       - Delete
                       type: string
+                    external:
+                      description: See `cachetiers.spec.external`.
+                      properties:
+                        secretName:
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
+                      required:
+                      - secretName
+                      type: object
                     imagePullSecrets:
                       description: "Secrets for private registries. Default: none."
                       items:
@@ -2122,18 +2063,14 @@ spec:
                           self.all(key, key.size() <= 317 &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     proxy:
-                      description: |-
-                        Proxy that presents the cluster as one plain server. Default: 2 pods for a new cache. An
-                        existing cache without a proxy gets one with `proxy: {}`.
+                      description: See `cachetiers.spec.proxy`.
                       properties:
                         image:
-                          description: "Container image. Default: the image that Orlop provides."
                           maxLength: 512
                           minLength: 1
                           pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                           type: string
                         maxAge:
-                          description: "Longest time for which the near cache returns a value after it was replaced. Default: 1s."
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
@@ -2141,7 +2078,6 @@ spec:
                           - message: must be at least 100ms and at most 1m
                             rule: duration(self) >= duration('100ms') && duration(self) <= duration('1m')
                         memory:
-                          description: "Size of the near cache of each pod. Only classes with `nearCache` use it. Default: 64Mi."
                           maxLength: 20
                           minimum: 0.0
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -2152,17 +2088,11 @@ spec:
                               quantity(string(self)).compareTo(quantity('1Mi')) >= 0 &&
                               quantity(string(self)).compareTo(quantity('16Gi')) <= 0
                         replicas:
-                          description: |-
-                            Number of pods. With 0, the address of the cache leads to the nodes, and clients must
-                            support Redis Cluster. Default: 2.
                           format: int32
                           maximum: 16.0
                           minimum: 0.0
                           type: integer
                         resources:
-                          description: |-
-                            CPU and memory of each pod. Default: requests of 20m CPU and of 32Mi plus the near cache,
-                            and a memory limit of 384Mi plus the near cache. Fields: see `appplatforms.spec.services.initContainers.resources`.
                           properties:
                             limits:
                               properties:
@@ -2196,7 +2126,25 @@ spec:
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                           - message: "`requests.memory` must be less than or equal to `limits.memory`"
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                        tls:
+                          properties:
+                            plaintext:
+                              enum:
+                              - Refuse
+                              - Allow
+                              type: string
+                            secretName:
+                              maxLength: 253
+                              minLength: 1
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              type: string
+                          required:
+                          - secretName
+                          type: object
                       type: object
+                      x-kubernetes-validations:
+                      - message: "`tls` needs pods of the proxy, so `replicas` must not be 0"
+                        rule: "!has(self.tls) || !has(self.replicas) || self.replicas > 0"
                     tolerations:
                       description: See `appplatforms.spec.services.tolerations`.
                       items:
@@ -2239,13 +2187,9 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     valkey:
-                      description: Valkey Cluster.
+                      description: See `cachetiers.spec.valkey`.
                       properties:
                         evictionPolicy:
-                          description: |-
-                            Keys that a node removes when `memory` is full, as in Valkey's `maxmemory-policy`.
-                            `NoEviction` removes none and rejects writes. Default: `VolatileLru` for a new cache that an
-                            API of the same AppPlatform uses, otherwise `NoEviction`.
                           enum:
                           - NoEviction
                           - AllKeysLru
@@ -2257,15 +2201,16 @@ spec:
                           - VolatileTtl
                           type: string
                         image:
-                          description: |-
-                            Container image that is compatible with the official one, version 8 or newer. Default: the
-                            image that Orlop provides.
                           maxLength: 512
                           minLength: 1
                           pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                           type: string
+                        keyspaceEvents:
+                          maxLength: 16
+                          minLength: 1
+                          pattern: ^[KEg$lshzxetdmnA]+$
+                          type: string
                         memory:
-                          description: "Maximum size of the keys and values of each node. Default: 256Mi."
                           maxLength: 20
                           minimum: 0.0
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -2275,19 +2220,17 @@ spec:
                             rule: >-
                               quantity(string(self)).compareTo(quantity('16Mi')) >= 0 &&
                               quantity(string(self)).compareTo(quantity('256Gi')) <= 0
+                        mode:
+                          enum:
+                          - Sharded
+                          - Replicated
+                          type: string
                         replicasPerShard:
-                          description: |-
-                            Number of replicas of each primary. Without a replica, the keys of a shard are not available
-                            while its node is down. Default: 1.
                           format: int32
                           maximum: 3.0
                           minimum: 0.0
                           type: integer
                         resources:
-                          description: |-
-                            CPU and memory of each node. The memory limit should be at least 2 times `memory`. Default:
-                            requests of 50m CPU and of `memory` plus 64Mi, and a memory limit of more than 2 times
-                            `memory`. Fields: see `appplatforms.spec.services.initContainers.resources`.
                           properties:
                             limits:
                               properties:
@@ -2322,17 +2265,11 @@ spec:
                           - message: "`requests.memory` must be less than or equal to `limits.memory`"
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                         shards:
-                          description: |-
-                            Number of shards, over which the keys are distributed. A change moves keys while the cache
-                            is in use. Default: 3.
                           format: int32
                           maximum: 16.0
                           minimum: 1.0
                           type: integer
                         storage:
-                          description: |-
-                            Size of the volume of each node. A new cache needs at least 3 times `memory`. The size can
-                            grow if the storage class allows it. Default: 3 times `memory`, but at least 1Gi.
                           maxLength: 20
                           minimum: 0.0
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -2343,25 +2280,35 @@ spec:
                               quantity(string(self)).compareTo(quantity('64Mi')) >= 0 &&
                               quantity(string(self)).compareTo(quantity('16Ti')) <= 0
                         storageClassName:
-                          description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
                           maxLength: 253
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           type: string
                       type: object
+                      x-kubernetes-validations:
+                      - message: "`shards` needs `mode: Sharded`, and `keyspaceEvents` needs `mode: Replicated`"
+                        rule: "has(self.mode) && self.mode == 'Replicated' ? !has(self.shards) : !has(self.keyspaceEvents)"
                     zoneMajority:
-                      description: |-
-                        Whether one zone may contain half of the primaries or more. This cannot be avoided with 1, 2
-                        or 4 shards in three zones, and the loss of such a zone stops the whole cache until the zone
-                        is back. With `Refuse`, a cache does not start with or change to such a size. Default: `Refuse`.
+                      description: See `cachetiers.spec.zoneMajority`.
                       enum:
                       - Refuse
                       - Allow
                       type: string
                   required:
                   - name
-                  - valkey
                   type: object
+                  x-kubernetes-validations:
+                  - message: exactly one of `valkey`, `external` must be set
+                    rule: has(self.valkey) != has(self.external)
+                  - message: "`zoneMajority` and `deletion` must not be set with `external`, because Orlop does not run that cache"
+                    rule: "!has(self.external) || !(has(self.zoneMajority) || has(self.deletion))"
+                  - message: "with `mode: Replicated`, `zoneMajority` must not be set, and the proxy must have pods, because it finds the primary"
+                    rule: "!(has(self.valkey) && has(self.valkey.mode) && self.valkey.mode == 'Replicated') || !(has(self.zoneMajority) || has(self.proxy) && has(self.proxy.replicas) && self.proxy.replicas == 0)"
+                  - message: "`valkey.mode` and `external` of an existing cache cannot be changed, because its keys would not move; add a cache with another name, copy the keys that you need as docs/caches.md shows, change `uses` to the new cache, and then remove this one"
+                    rule: >-
+                      has(self.valkey) == has(oldSelf.valkey) && (has(self.valkey) &&
+                      has(self.valkey.mode) && self.valkey.mode == 'Replicated') == (has(oldSelf.valkey) &&
+                      has(oldSelf.valkey.mode) && oldSelf.valkey.mode == 'Replicated')
                 maxItems: 8
                 type: array
                 x-kubernetes-list-map-keys:
@@ -2373,10 +2320,9 @@ spec:
                   description: Database of the application.
                   properties:
                     backup:
-                      description: "Backups, which a Restore needs. Not allowed with `external`. Default: none."
+                      description: See `databasetiers.spec.backup`.
                       properties:
                         keep:
-                          description: "How far back a restore can reach, rounded up to whole days. Default: 168h."
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
@@ -2384,7 +2330,6 @@ spec:
                           - message: must be at least 24h and at most 87600h
                             rule: duration(self) >= duration('24h') && duration(self) <= duration('87600h')
                         resources:
-                          description: "CPU and memory of the backup server. Default: requests of 10m and 32Mi, and a limit of 512Mi. Fields: see `appplatforms.spec.services.initContainers.resources`."
                           properties:
                             limits:
                               properties:
@@ -2419,17 +2364,12 @@ spec:
                           - message: "`requests.memory` must be less than or equal to `limits.memory`"
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                         restoreDrill:
-                          description: "Regular test of the backups. Its result is in the condition `DataProtected`. Default: none."
                           properties:
                             query:
-                              description: |-
-                                SQL that runs as the user of the clients. The test passes if the first value of its result is
-                                not false, 0 or null. Default: `select true`.
                               maxLength: 4096
                               minLength: 1
                               type: string
                             schedule:
-                              description: Times of the test in cron syntax and in UTC, for example `@weekly`.
                               maxLength: 100
                               minLength: 6
                               pattern: >-
@@ -2440,10 +2380,6 @@ spec:
                           - schedule
                           type: object
                         schedule:
-                          description: |-
-                            Times of the backups in cron syntax and in UTC, for example `30 3 * * *`. Changes are archived
-                            every minute whatever the schedule, so more backups only make a restore faster. Default:
-                            @daily.
                           maxLength: 100
                           minLength: 6
                           pattern: >-
@@ -2451,46 +2387,34 @@ spec:
                             +[0-9A-Za-z*?/,-]+){4})$
                           type: string
                         store:
-                          description: "Where the backups are. Default: a volume of their own."
                           properties:
                             encryptionSecretName:
-                              description: |-
-                                Name of a Secret with the key `passphrase`, which encrypts the store with AES-256. It must be
-                                set before the first backup, and no restore works without it. Default: no encryption.
                               maxLength: 253
                               minLength: 1
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               type: string
                             s3:
-                              description: A bucket of Amazon S3 or of a compatible service.
                               properties:
                                 bucket:
-                                  description: Name of an existing bucket.
                                   maxLength: 63
                                   minLength: 3
                                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                   type: string
                                 endpoint:
-                                  description: "Address of a compatible service, for example `https://minio.storage:9000`. Default: Amazon S3."
                                   maxLength: 270
                                   pattern: ^https://[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?/?$
                                   type: string
                                 path:
-                                  description: "Directory in the bucket. Each database needs its own. Default: `/<namespace>/<database>`."
                                   maxLength: 512
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/]*$
                                   type: string
                                 region:
-                                  description: "Region of the bucket. Default: us-east-1."
                                   maxLength: 63
                                   minLength: 1
                                   pattern: ^[-A-Za-z0-9._]+$
                                   type: string
                                 secretName:
-                                  description: |-
-                                    Name of a Secret with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, and with
-                                    `ca.crt` if a private authority has signed the certificate of the service.
                                   maxLength: 253
                                   minLength: 1
                                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2500,12 +2424,8 @@ spec:
                               - secretName
                               type: object
                             volume:
-                              description: The PersistentVolumeClaim `<database>-pg-backup`. It is lost with the cluster.
                               properties:
                                 storage:
-                                  description: |-
-                                    Size of the volume. It can grow if the storage class allows it. Default: three times the
-                                    `storage` of the database.
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -2516,7 +2436,6 @@ spec:
                                       quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                                       quantity(string(self)).compareTo(quantity('64Ti')) <= 0
                                 storageClassName:
-                                  description: "Storage class of a new volume. Default: that of the database."
                                   maxLength: 253
                                   minLength: 1
                                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2528,20 +2447,15 @@ spec:
                             rule: "!(has(self.volume) && has(self.s3))"
                       type: object
                     deletion:
-                      description: |-
-                        Whether data and credentials stay when this object is deleted. A new object with the same
-                        name uses them again. Not allowed with `external`. Default: `Keep`.
+                      description: See `databasetiers.spec.deletion`.
                       enum:
                       - Keep
                       - Delete
                       type: string
                     external:
-                      description: Existing database that Orlop does not run.
+                      description: See `databasetiers.spec.external`.
                       properties:
                         secretName:
-                          description: |-
-                            Name of a Secret in the same namespace with the keys `type`, `host`, `port`, `database`,
-                            `username`, `password` and `uri`, and optionally `read-uri` with the address of its standbys.
                           maxLength: 253
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -2593,14 +2507,9 @@ spec:
                           self.all(key, key.size() <= 317 &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     postgres:
-                      description: >-
-                        PostgreSQL that Orlop runs. Exactly one of `postgres` and `external` must be
-                        set.
+                      description: See `databasetiers.spec.postgres`.
                       properties:
                         extensions:
-                          description: |-
-                            Extensions that are created in the database, for example `vector` or `pg_trgm`. A change
-                            restarts the nodes. An extension that leaves the list is not dropped. Default: none.
                           items:
                             maxLength: 63
                             minLength: 1
@@ -2609,10 +2518,6 @@ spec:
                           maxItems: 64
                           type: array
                         image:
-                          description: |-
-                            Container image that is compatible with the official one of the same major version. With
-                            `standbys`, `parameters`, `extensions`, `pooler` or `backup`, it also needs the programs that
-                            Orlop's image has for them. Default: Orlop's image, in the version of the last restart.
                           maxLength: 512
                           minLength: 1
                           pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
@@ -2622,27 +2527,17 @@ spec:
                             description: "Value of a setting, as text: `\"200\"`, `64MB`, `\"on\"`."
                             maxLength: 1024
                             type: string
-                          description: |-
-                            Settings of PostgreSQL, for example `work_mem: 64MB`. They replace those that follow from the
-                            memory. A change restarts the nodes. Default: none.
                           maxProperties: 128
                           type: object
                         pooler:
-                          description: |-
-                            PgBouncer, which lets many clients share few connections, one transaction at a time. Its
-                            address is `pooled-uri` in the binding. Default: none.
                           properties:
                             connections:
-                              description: "Number of connections to PostgreSQL that the clients share. Default: 20."
                               format: int32
                               maximum: 1000.0
                               minimum: 1.0
                               type: integer
                           type: object
                         resources:
-                          description: |-
-                            CPU and memory of the database. The sizes of its buffers follow from the memory limit.
-                            Default: no requests and limits, and buffers for 512Mi memory. Fields: see `appplatforms.spec.services.initContainers.resources`.
                           properties:
                             limits:
                               properties:
@@ -2677,15 +2572,11 @@ spec:
                           - message: "`requests.memory` must be less than or equal to `limits.memory`"
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                         standbys:
-                          description: |-
-                            Number of copies beside the primary, spread over zones. A commit waits for one of them, they
-                            answer reads, and one takes over when the primary fails. Default: 0.
                           format: int32
                           maximum: 8.0
                           minimum: 0.0
                           type: integer
                         storage:
-                          description: "Size of each node's volume. It can grow if the storage class allows it. Default: 1Gi."
                           maxLength: 20
                           minimum: 0.0
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
@@ -2696,13 +2587,11 @@ spec:
                               quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                               quantity(string(self)).compareTo(quantity('64Ti')) <= 0
                         storageClassName:
-                          description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
                           maxLength: 253
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           type: string
                         version:
-                          description: "Major version. It cannot be changed. Default: 17."
                           enum:
                           - "17"
                           type: string
@@ -7543,24 +7432,17 @@ spec:
             description: Last observed state and recorded decisions.
             properties:
               cause:
-                description: Root cause while the object is not ready. Absent when it is ready.
+                description: See `brokertiers.status.cause`.
                 properties:
                   component:
-                    description: "Name of the component in its application. For an object outside an application: its name."
                     type: string
                   detail:
-                    description: Problem, for example `image 'web:2' cannot be pulled`.
                     type: string
                   fix:
-                    description: Action that solves the problem.
                     type: string
                   object:
-                    description: >-
-                      Kind and name of the failing object, for example
-                      `Deployment/shop-web-0a1b2c3d4e`.
                     type: string
                   reason:
-                    description: Machine-readable reason, the same as in the `Ready` condition.
                     enum:
                     - NameTaken
                     - InvalidSpec
@@ -7645,7 +7527,7 @@ spec:
                   description: State of one component.
                   properties:
                     cause:
-                      description: "Root cause while the component is not ready. Absent when it is ready. Fields: see `appplatforms.status.cause`."
+                      description: "Root cause while the component is not ready. Absent when it is ready. Fields: see `brokertiers.status.cause`."
                       properties:
                         component:
                           type: string
@@ -7846,47 +7728,25 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               conditions:
-                description: |-
-                  State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
-                  `Released`, a service with `scale` adds `ScalingActive`, and a database with `backup`
-                  adds `DataProtected`.
+                description: See `brokertiers.status.conditions`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API
                     Resource.
                   properties:
                     lastTransitionTime:
-                      description: >-
-                        lastTransitionTime is the last time the condition transitioned from one status
-                        to another. This should be when the underlying condition changed.  If that is not
-                        known, then using the time when the API field changed is acceptable.
                       format: date-time
                       type: string
                     message:
-                      description: >-
-                        message is a human readable message indicating details about the transition.
-                        This may be an empty string.
                       type: string
                     observedGeneration:
-                      description: >-
-                        observedGeneration represents the .metadata.generation that the condition was
-                        set based upon. For instance, if .metadata.generation is currently 12, but the
-                        .status.conditions[x].observedGeneration is 9, the condition is out of date with
-                        respect to the current state of the instance.
                       format: int64
                       type: integer
                     reason:
-                      description: >-
-                        reason contains a programmatic identifier indicating the reason for the
-                        condition's last transition. Producers of specific condition types may define expected
-                        values and meanings for this field, and whether the values are considered a
-                        guaranteed API. The value should be a CamelCase string. This field may not be empty.
                       type: string
                     status:
-                      description: status of the condition, one of True, False, Unknown.
                       type: string
                     type:
-                      description: type of condition in CamelCase or in foo.example.com/CamelCase.
                       type: string
                   required:
                   - lastTransitionTime
@@ -7907,18 +7767,15 @@ spec:
                 format: int64
                 type: integer
               pruning:
-                description: Objects that are no longer needed and are being deleted.
+                description: See `brokertiers.status.pruning`.
                 items:
                   description: Object that is being deleted.
                   properties:
                     kind:
-                      description: Kind of the object.
                       type: string
                     name:
-                      description: Name of the object.
                       type: string
                     uid:
-                      description: UID of the object. A new object with the same name is not deleted.
                       type: string
                   required:
                   - kind

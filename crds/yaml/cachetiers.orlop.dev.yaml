@@ -35,7 +35,7 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: "Cache with the Redis protocol: a cluster of shards with replicas."
+        description: "Cache with the Redis protocol: a primary with replicas, or a cluster of shards."
         properties:
           spec:
             description: Desired state of the cache.
@@ -109,6 +109,22 @@ spec:
                 - Keep
                 - Delete
                 type: string
+              external:
+                description: >-
+                  A Valkey or Redis that runs elsewhere. Exactly one of `valkey` and `external`
+                  must be set.
+                properties:
+                  secretName:
+                    description: |-
+                      Secret with the key `uri`, such as `rediss://user:password@host:6379`. The key `ca.crt`
+                      contains the certificate of a private authority.
+                    maxLength: 253
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
+                required:
+                - secretName
+                type: object
               imagePullSecrets:
                 description: "Secrets for private registries. Default: none."
                 items:
@@ -143,8 +159,8 @@ spec:
                     key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
               proxy:
                 description: |-
-                  Proxy that presents the cluster as one plain server. Default: 2 pods for a new cache. An
-                  existing cache without a proxy gets one with `proxy: {}`.
+                  Proxy that presents the nodes as one plain server. Default: 2 pods for a new cache with
+                  `valkey`. Any other cache gets one with `proxy: {}`.
                 properties:
                   image:
                     description: "Container image. Default: the image that Orlop provides."
@@ -222,7 +238,32 @@ spec:
                       rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                     - message: "`requests.memory` must be less than or equal to `limits.memory`"
                       rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                  tls:
+                    description: "TLS between the clients and the proxy. The binding then has a `rediss://` address. Default: none."
+                    properties:
+                      plaintext:
+                        description: |-
+                          Whether clients may still connect without TLS. Use `Allow` while the clients of an existing
+                          cache change over. Default: `Refuse`.
+                        enum:
+                        - Refuse
+                        - Allow
+                        type: string
+                      secretName:
+                        description: |-
+                          Secret with `tls.crt` and `tls.key` for the host in `status.endpoint`. Its key `ca.crt` is
+                          copied to the binding.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        type: string
+                    required:
+                    - secretName
+                    type: object
                 type: object
+                x-kubernetes-validations:
+                - message: "`tls` needs pods of the proxy, so `replicas` must not be 0"
+                  rule: "!has(self.tls) || !has(self.replicas) || self.replicas > 0"
               tolerations:
                 description: "Tolerated taints. Default: none."
                 items:
@@ -270,7 +311,7 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               valkey:
-                description: Valkey Cluster.
+                description: Valkey that Orlop runs. Exactly one of `valkey` and `external` must be set.
                 properties:
                   evictionPolicy:
                     description: |-
@@ -295,6 +336,14 @@ spec:
                     minLength: 1
                     pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                     type: string
+                  keyspaceEvents:
+                    description: |-
+                      Changes of keys that are published, as in Valkey's `notify-keyspace-events`, for example `Ex`
+                      for expired keys. Only with `mode: Replicated`. Default: none.
+                    maxLength: 16
+                    minLength: 1
+                    pattern: ^[KEg$lshzxetdmnA]+$
+                    type: string
                   memory:
                     description: "Maximum size of the keys and values of each node. Default: 256Mi."
                     maxLength: 20
@@ -306,6 +355,15 @@ spec:
                       rule: >-
                         quantity(string(self)).compareTo(quantity('16Mi')) >= 0 &&
                         quantity(string(self)).compareTo(quantity('256Gi')) <= 0
+                  mode:
+                    description: |-
+                      `Replicated` is one primary with replicas, which every client and job queue can use. `Sharded`
+                      is a Valkey Cluster, which can grow beyond one node but has no transactions across shards and
+                      only database 0. It cannot be changed. Default: `Sharded`.
+                    enum:
+                    - Sharded
+                    - Replicated
+                    type: string
                   replicasPerShard:
                     description: |-
                       Number of replicas of each primary. Without a replica, the keys of a shard are not available
@@ -380,6 +438,9 @@ spec:
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                     type: string
                 type: object
+                x-kubernetes-validations:
+                - message: "`shards` needs `mode: Sharded`, and `keyspaceEvents` needs `mode: Replicated`"
+                  rule: "has(self.mode) && self.mode == 'Replicated' ? !has(self.shards) : !has(self.keyspaceEvents)"
               zoneMajority:
                 description: |-
                   Whether one zone may contain half of the primaries or more. This cannot be avoided with 1, 2
@@ -389,9 +450,19 @@ spec:
                 - Refuse
                 - Allow
                 type: string
-            required:
-            - valkey
             type: object
+            x-kubernetes-validations:
+            - message: exactly one of `valkey`, `external` must be set
+              rule: has(self.valkey) != has(self.external)
+            - message: "`zoneMajority` and `deletion` must not be set with `external`, because Orlop does not run that cache"
+              rule: "!has(self.external) || !(has(self.zoneMajority) || has(self.deletion))"
+            - message: "with `mode: Replicated`, `zoneMajority` must not be set, and the proxy must have pods, because it finds the primary"
+              rule: "!(has(self.valkey) && has(self.valkey.mode) && self.valkey.mode == 'Replicated') || !(has(self.zoneMajority) || has(self.proxy) && has(self.proxy.replicas) && self.proxy.replicas == 0)"
+            - message: "`valkey.mode` and `external` of an existing cache cannot be changed, because its keys would not move; add a cache with another name, copy the keys that you need as docs/caches.md shows, change `uses` to the new cache, and then remove this one"
+              rule: >-
+                has(self.valkey) == has(oldSelf.valkey) && (has(self.valkey) &&
+                has(self.valkey.mode) && self.valkey.mode == 'Replicated') == (has(oldSelf.valkey) &&
+                has(oldSelf.valkey.mode) && oldSelf.valkey.mode == 'Replicated')
           status:
             default:
               observedGeneration: -1
@@ -535,8 +606,23 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              conflicts:
+                description: |-
+                  Kinds of commands that the proxy has refused in the last ten minutes, because they need a
+                  cache without shards.
+                items:
+                  description: |-
+                    A command that works on a plain server, but not on a cluster: one with keys of several slots,
+                    `SELECT` of another database than 0, or a script without keys that searches for keys.
+                  enum:
+                  - CrossSlot
+                  - Database
+                  - KeylessScript
+                  type: string
+                maxItems: 3
+                type: array
               effective:
-                description: Values in use, including defaults.
+                description: Values in use, including defaults. Absent for an external cache.
                 properties:
                   deletion:
                     description: Whether entries and credentials stay when this object is deleted.
@@ -565,6 +651,12 @@ spec:
                     minimum: 0.0
                     pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                     x-kubernetes-int-or-string: true
+                  mode:
+                    description: How the nodes share the keys. Absent for `Sharded`.
+                    enum:
+                    - Sharded
+                    - Replicated
+                    type: string
                   proxyReplicas:
                     description: >-
                       Number of pods of the proxy. Absent for a cache that was created without a
@@ -619,7 +711,9 @@ spec:
                     - Formed
                     type: string
                   primaries:
-                    description: Index of the first primary of each shard, counted from 0.
+                    description: |-
+                      Index of the first primary of each shard, counted from 0. With `mode: Replicated` it is the
+                      last known primary.
                     items:
                       format: int32
                       type: integer
@@ -641,9 +735,7 @@ spec:
                   description: State of one node.
                   properties:
                     epoch:
-                      description: >-
-                        Configuration epoch of a primary. It grows with each failover and each move of
-                        slots.
+                      description: Epoch of a primary. It changes with each failover and each move of slots.
                       format: int64
                       type: integer
                     name:

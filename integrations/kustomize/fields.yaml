@@ -40,7 +40,9 @@ nameReference:
   - {group: orlop.dev, kind: AppPlatform, path: spec/apis/routes/cdn/purge/secretName}
   - {group: orlop.dev, kind: AppPlatform, path: spec/brokers/external/secretName}
   - {group: orlop.dev, kind: AppPlatform, path: spec/brokers/imagePullSecrets/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/caches/external/secretName}
   - {group: orlop.dev, kind: AppPlatform, path: spec/caches/imagePullSecrets/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/caches/proxy/tls/secretName}
   - {group: orlop.dev, kind: AppPlatform, path: spec/databases/backup/store/encryptionSecretName}
   - {group: orlop.dev, kind: AppPlatform, path: spec/databases/backup/store/s3/secretName}
   - {group: orlop.dev, kind: AppPlatform, path: spec/databases/external/secretName}
@@ -75,7 +77,9 @@ nameReference:
   - {group: orlop.dev, kind: AppService, path: spec/volumes/secret/name}
   - {group: orlop.dev, kind: BrokerTier, path: spec/external/secretName}
   - {group: orlop.dev, kind: BrokerTier, path: spec/imagePullSecrets/name}
+  - {group: orlop.dev, kind: CacheTier, path: spec/external/secretName}
   - {group: orlop.dev, kind: CacheTier, path: spec/imagePullSecrets/name}
+  - {group: orlop.dev, kind: CacheTier, path: spec/proxy/tls/secretName}
   - {group: orlop.dev, kind: DatabaseTier, path: spec/backup/store/encryptionSecretName}
   - {group: orlop.dev, kind: DatabaseTier, path: spec/backup/store/s3/secretName}
   - {group: orlop.dev, kind: DatabaseTier, path: spec/external/secretName}

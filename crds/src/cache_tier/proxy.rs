@@ -5,9 +5,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Duration, Quantity, pod::Resources, rules};
 
-/// Proxy that presents the cluster as one plain server.
+/// Proxy that presents the nodes as one plain server.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = [{
+    "rule": "!has(self.tls) || !has(self.replicas) || self.replicas > 0",
+    "message": "`tls` needs pods of the proxy, so `replicas` must not be 0"
+}]))]
 pub struct CacheProxy {
     /// Number of pods. With 0, the address of the cache leads to the nodes, and clients must
     /// support Redis Cluster. Default: 2.
@@ -29,6 +33,10 @@ pub struct CacheProxy {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::duration_between("100ms", "1m")))]
     pub max_age: Option<Duration>,
+
+    /// TLS between the clients and the proxy. The binding then has a `rediss://` address. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tls: Option<CacheTls>,
 
     /// CPU and memory of each pod. Default: requests of 20m CPU and of 32Mi plus the near cache,
     /// and a memory limit of 384Mi plus the near cache.
@@ -52,6 +60,29 @@ impl CacheProxy {
             .clone()
             .unwrap_or_else(|| Quantity::new(Self::DEFAULT_MEMORY))
     }
+}
+
+/// TLS between the clients and the proxy.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CacheTls {
+    /// Secret with `tls.crt` and `tls.key` for the host in `status.endpoint`. Its key `ca.crt` is
+    /// copied to the binding.
+    #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
+    pub secret_name: String,
+
+    /// Whether clients may still connect without TLS. Use `Allow` while the clients of an existing
+    /// cache change over. Default: `Refuse`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub plaintext: Option<Plaintext>,
+}
+
+/// Whether clients may connect without TLS.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub enum Plaintext {
+    Refuse,
+    Allow,
 }
 
 /// Use of the proxy's memory for the keys of one class.

@@ -405,11 +405,11 @@ pub(crate) struct Rebalance {
 }
 
 #[derive(clap::Args)]
-#[command(group = clap::ArgGroup::new("target").required(true))]
+#[command(group = clap::ArgGroup::new("target"))]
 pub(crate) struct Failover {
     #[command(flatten)]
     pub(crate) view: CacheView,
-    /// Number of the shard; its ready replica in the zone with the fewest primaries takes over
+    /// Number of the shard; its ready replica in the zone with the fewest primaries takes over. A cache with one primary needs neither this nor --to
     #[arg(long, value_name = "N", group = "target")]
     pub(crate) shard: Option<i32>,
     /// Replica that takes over: the name of its node or of its pod

@@ -50,7 +50,7 @@ spec:
   #   postgres: {}
   # caches:
   # - name: cache
-  #   valkey: {}
+  #   valkey: {mode: Replicated}
   # brokers:
   # - name: mq
   #   rabbitmq:

@@ -115,6 +115,10 @@ fn explain(
     if let Some(location) = sources.iter().find_map(find) {
         add("place", &location);
     }
+    // A command that a cache refuses can be the reason why another component fails.
+    for warning in report.warnings() {
+        add("also", warning);
+    }
     // A task has no users and no earlier spec.
     if !AnyObject::TASKS.contains(&report.kind) {
         add("users", &explanation.users.to_string());

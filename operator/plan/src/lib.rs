@@ -38,7 +38,10 @@ pub use self::{
         },
         cache::{
             self,
-            protocol::{ValkeyNode, ValkeySource, ValkeyTask},
+            protocol::{
+                CacheProxiesSource, ReplicatedSource, ReplicatedTask, ValkeyNode, ValkeySource,
+                ValkeyTask,
+            },
         },
         database::{
             DatabaseLogin, Names as DatabaseNames,

@@ -13,10 +13,12 @@ use crate::{Snapshot, Source};
 macro_rules! for_each_protocol {
     ($with:ident) => {
         $with! {
+            cache_proxies { source: CacheProxiesSource, }
             checks { source: ChecksSource, }
             kafka { source: KafkaSource, command: Kafka(KafkaTask), }
             postgres { source: PostgresSource, command: Postgres(PostgresTask), statistics: Databases, }
             rabbitmq { source: RabbitMqSource, command: RabbitMq(RabbitMqTask), }
+            replicated { source: ReplicatedSource, command: Replicated(ReplicatedTask), }
             valkey { source: ValkeySource, command: Valkey(ValkeyTask), statistics: Nodes, }
             workers { source: WorkersSource, }
         }

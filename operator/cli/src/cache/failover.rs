@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use orlop_crds::cache_tier::{CacheNode, ZoneMajority};
+use orlop_crds::cache_tier::{CacheMode, CacheNode, ZoneMajority};
 use orlop_plan::cache::{
     FAILOVER_ANNOTATION,
     placement::{self, ShardZones},
@@ -70,9 +70,15 @@ pub(super) async fn rebalance(args: &args::Rebalance, cluster: &Cluster) -> Resu
 
 fn choose<'a>(args: &args::Failover, cache: &'a CacheTarget) -> Result<&'a CacheNode, String> {
     let mut nodes = cache.status.nodes.iter();
+    if args.to.is_none() && args.shard.is_none() && nodes.clone().any(|node| node.shard > 0) {
+        return Err(format!(
+            "{} has several shards: name one with --shard, or a replica with --to",
+            cache.title()
+        ));
+    }
     let named = nodes.find(|node| match &args.to {
         Some(name) => node.name == *name || pod(&node.name) == *name,
-        None => Some(node.shard) == args.shard,
+        None => node.shard == args.shard.unwrap_or(0),
     });
     let (title, name) = (cache.title(), cache.name());
     let hint = format!("`orlop cache topology {name}` lists the nodes");
@@ -174,7 +180,12 @@ fn request(failover: &Failover, cache: &CacheTarget) -> Result<String, String> {
         format!("the status of {title} has no epochs: upgrade the operator, or wait for it")
     })?;
     let position = cache.primaries().position(|it| it.shard == failover.shard);
-    if cache.spec.zone_majority() == ZoneMajority::Refuse
+    if cache
+        .spec
+        .valkey
+        .iter()
+        .any(|it| it.mode() == CacheMode::Sharded)
+        && cache.spec.zone_majority() == ZoneMajority::Refuse
         && let (Some(mut shards), Some(position)) = (zones(cache), position)
         && let Some(zone) = &failover.to_zone
     {

@@ -64,8 +64,7 @@ pub(super) async fn run(args: &HotKeys, cluster: &Cluster) -> Result<(), Failure
 /// Returns the names of the ready pods, at least one.
 async fn proxies(cache: &CacheTarget, cluster: &Cluster) -> Result<Vec<String>, Failure> {
     let (name, title) = (cache.name(), cache.title());
-    let effective = cache.status.effective.as_ref();
-    if effective.is_some_and(|effective| effective.proxy_replicas.unwrap_or(0) == 0) {
+    if cache.proxy_replicas() == Some(0) {
         return Err(Failure::Unfit(format!(
             "{title} has no proxy, which counts the keys: set proxy.replicas"
         )));

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use orlop_crds::cache_tier::{CacheNode, CacheRole};
+use orlop_crds::cache_tier::{CacheNode, CacheRole, Valkey};
 use serde::Serialize;
 
 use super::{Items, target::CacheTarget};
@@ -90,6 +90,7 @@ impl<'a> Summary<'a> {
     fn new(cache: &'a CacheTarget) -> Self {
         let (report, nodes) = (&cache.report, &cache.status.nodes);
         let effective = cache.status.effective.as_ref();
+        let valkey = cache.spec.valkey.as_ref();
         let mut primaries_by_zone = BTreeMap::new();
         for zone in cache.primaries().filter_map(|node| node.zone.as_deref()) {
             *primaries_by_zone.entry(zone).or_default() += 1;
@@ -105,14 +106,14 @@ impl<'a> Summary<'a> {
             ready_nodes: nodes.iter().filter(|node| node.ready).count(),
             shards: Size {
                 present: effective.map(|it| it.shards),
-                declared: cache.spec.valkey.shards(),
+                declared: valkey.map_or(0, Valkey::shards),
             },
             replicas_per_shard: Size {
                 present: effective.map(|it| it.replicas_per_shard),
-                declared: cache.spec.valkey.replicas_per_shard(),
+                declared: valkey.map_or(0, Valkey::replicas_per_shard),
             },
             memory: effective.map(|it| it.memory.to_string()),
-            proxy_replicas: effective.and_then(|it| it.proxy_replicas).unwrap_or(0),
+            proxy_replicas: cache.proxy_replicas().unwrap_or(0),
             primaries_by_zone,
         }
     }

@@ -4,16 +4,17 @@ use std::{collections::BTreeMap, net::Ipv4Addr};
 
 use orlop_crds::CacheTier;
 use orlop_plan::cache::{
-    CacheReading, Size,
+    CacheReading, Restarts, Shape, Size, ZoneRule,
     moves::Moves,
     reading::{Member, Node, NodeId, NodeView, Replication, State},
+    replicated,
     slots::SlotRange,
 };
 
 /// A complete cluster of the declared size. `None` for a cache that does not run yet.
 pub(super) fn expected(cache: &CacheTier) -> Option<CacheReading> {
     cache.status.as_ref()?.formation.as_ref()?;
-    let (name, valkey) = (cache.metadata.name.as_ref()?, &cache.spec.valkey);
+    let (name, valkey) = (cache.metadata.name.as_ref()?, cache.spec.valkey.as_ref()?);
     let size = Size {
         shards: valkey.shards().try_into().ok()?,
         replicas_per_shard: valkey.replicas_per_shard().try_into().ok()?,
@@ -65,4 +66,28 @@ fn view(id: NodeId, is_primary: bool, members: BTreeMap<NodeId, Member>) -> Node
         moves: Moves::default(),
         fill_percent: None,
     }
+}
+
+/// The same for a cache without shards: a primary, its replicas, and Sentinels that watch it.
+pub(super) fn expected_without_shards(cache: &CacheTier) -> Option<replicated::Reading> {
+    cache.status.as_ref()?.formation.as_ref()?;
+    let shape = Shape {
+        tier: cache.metadata.name.clone()?,
+        size: Size {
+            shards: 1,
+            replicas_per_shard: cache
+                .spec
+                .valkey
+                .as_ref()?
+                .replicas_per_shard()
+                .try_into()
+                .ok()?,
+        },
+        zones: ZoneRule::AnyMajority,
+        promotion: None,
+        failover: None,
+        restarts: Restarts::default(),
+        stopping: [].into(),
+    };
+    Some(replicated::Reading::complete(&shape))
 }

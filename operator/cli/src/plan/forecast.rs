@@ -293,6 +293,8 @@ impl Forecast {
         observed.snapshots.checks = checks.map(|checks| passed(checks, now));
         if let Some(Object::CacheTier(cache)) = objects.get(name) {
             observed.snapshots.valkey = cache_nodes::expected(cache).map(|it| answered(it, now));
+            let expected = cache_nodes::expected_without_shards(cache);
+            observed.snapshots.replicated = expected.map(|it| answered(it, now));
         }
         self.requested.extend(unwatched);
         self.progress_of(name).missing = missing;

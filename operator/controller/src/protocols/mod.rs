@@ -3,10 +3,12 @@
 //! [`orlop_plan::for_each_protocol`] lists the protocols. A module implements [`Poll`](crate::pollers::Poll) for its
 //! source, [`Perform`] for its commands, and [`Servers`] for its statistics.
 
+mod cache_proxies;
 mod checks;
 mod kafka;
 mod postgres;
 mod rabbitmq;
+mod replicated;
 mod valkey;
 mod workers;
 

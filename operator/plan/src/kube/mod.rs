@@ -1,5 +1,6 @@
 //! Kubernetes objects: their types, labels, metadata, pods, quotas and diagnosis.
 
+pub(crate) mod certificate;
 pub(crate) mod diagnosis;
 pub mod labels;
 pub(crate) mod metadata;

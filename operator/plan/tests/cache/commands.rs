@@ -39,6 +39,11 @@ impl SimulatedCluster {
                 Ok(())
             }
             Command::Promote => self.promote(at),
+            Command::TakeOver => {
+                self.promote(at)?;
+                self.take_over(at);
+                Ok(())
+            }
             Command::Detach => {
                 let volume = &mut self.nodes[at].volume;
                 volume.me_mut().primary = None;

@@ -319,18 +319,30 @@ impl SimulatedCluster {
             let from = self.by_id(primary).unwrap();
             self.nodes[at].volume.data = self.nodes[from].volume.data;
         }
-        let volume = &mut self.nodes[at].volume;
-        volume.table.get_mut(primary).unwrap().slots = Slots::default();
-        let myself = volume.me_mut();
-        myself.primary = None;
-        myself.epoch = epoch;
-        myself.slots = claimed.slots;
+        self.take_slots(at, primary);
         // The old primary pauses its clients until it hears of the result.
         if let Some(from) = self.by_id(primary).filter(|_| handover) {
             self.hear(from, at);
         }
         let text = format!("{} is promoted with epoch {epoch}", self.nodes[at].name);
         self.log(text);
+    }
+
+    /// Promotes a replica without an election.
+    pub(crate) fn take_over(&mut self, at: usize) {
+        let volume = &mut self.nodes[at].volume;
+        volume.current_epoch += 1;
+        if let Some(primary) = volume.me().primary.clone() {
+            self.take_slots(at, &primary);
+        }
+    }
+
+    fn take_slots(&mut self, at: usize, primary: &NodeId) {
+        let volume = &mut self.nodes[at].volume;
+        let slots = std::mem::take(&mut volume.table.get_mut(primary).unwrap().slots);
+        let epoch = volume.current_epoch;
+        let myself = volume.me_mut();
+        (myself.primary, myself.epoch, myself.slots) = (None, epoch, slots);
     }
 
     fn votes(

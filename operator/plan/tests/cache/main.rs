@@ -18,6 +18,7 @@ mod moves;
 mod node;
 mod operator;
 mod random_faults;
+mod replicated;
 mod resizing;
 mod scenarios;
 #[path = "../simulator/seed.rs"]

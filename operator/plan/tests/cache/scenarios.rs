@@ -15,6 +15,7 @@ pub(crate) fn shape(shards: u16, replicas_per_shard: u16) -> Shape {
         promotion: None,
         failover: None,
         restarts: Restarts::default(),
+        stopping: [].into(),
     }
 }
 
@@ -171,4 +172,41 @@ fn the_user_decides_on_a_restarted_replica_while_its_primary_is_away() {
     simulation.until_ready(60_000).unwrap();
     simulation.check_no_data_lost().unwrap();
     simulation.check_quiet(60_000).unwrap();
+}
+
+#[test]
+fn the_replica_of_a_single_shard_takes_over_by_the_users_word_or_after_the_loss_of_the_volume() {
+    for is_volume_lost in [true, false] {
+        let shape = Shape {
+            zones: ZoneRule::AnyMajority,
+            ..shape(1, 1)
+        };
+        let mut simulation = Simulation::new(SimulatedCluster::new(shape, 7), 1, 7);
+        simulation.until_ready(30_000).unwrap();
+        simulation.check_quiet(5_000).unwrap();
+        let mut nodes = simulation.cluster.nodes.iter();
+        let primary = nodes
+            .position(|it| !it.is_foreign && !it.volume.me().slots.is_empty())
+            .unwrap();
+        if is_volume_lost {
+            simulation.cluster.lose_volume(primary);
+        } else {
+            simulation.cluster.delete(primary);
+            simulation.cluster.nodes[primary].back_at = i64::MAX;
+            simulation.until_ready(30_000).unwrap_err();
+            let Some(CacheCause::PromotionNeeded { promotion, .. }) = cause(&simulation) else {
+                panic!("{:?}", cause(&simulation));
+            };
+            simulation.cluster.shape.promotion = Some(promotion);
+            simulation.until_ready(10_000).unwrap_err();
+            assert!(matches!(
+                cause(&simulation),
+                Some(CacheCause::NotAnswering(_))
+            ));
+            simulation.cluster.nodes[primary].back_at = simulation.cluster.now;
+        }
+        simulation.tick().unwrap();
+        simulation.until_ready(90_000).unwrap();
+        simulation.check_no_data_lost().unwrap();
+    }
 }

@@ -1,5 +1,6 @@
 //! CacheTier: the order of its objects, its formation, its changes and its proxy.
 
+mod access;
 mod proxy;
 mod resizing;
 
@@ -174,7 +175,7 @@ fn a_cache_that_has_lost_its_status_and_its_pods_keeps_all_nodes() {
 #[test]
 fn a_new_configuration_restarts_one_node_at_a_time_of_a_complete_cache() {
     let mut simulation = Simulation::complete();
-    simulation.tier.spec.valkey.memory = Some(Quantity::new("64Mi"));
+    simulation.tier.spec.valkey.as_mut().unwrap().memory = Some(Quantity::new("64Mi"));
     for shard in 0..3 {
         assert_eq!(updated(&simulation.pass()), [format!("cache-{shard}-1")]);
     }
@@ -193,7 +194,7 @@ fn a_new_configuration_restarts_one_node_at_a_time_of_a_complete_cache() {
     }
     assert!(updated(&simulation.pass()).is_empty());
 
-    simulation.tier.spec.valkey.memory = Some(Quantity::new("96Mi"));
+    simulation.tier.spec.valkey.as_mut().unwrap().memory = Some(Quantity::new("96Mi"));
     let mut reading = complete();
     reading.nodes.get_mut("cache-2-1-0").unwrap().state = State::Unreachable("refused".to_owned());
     simulation.answers(reading);
@@ -281,7 +282,7 @@ fn writes_that_fail_on_a_full_volume_are_reported() {
 #[test]
 fn more_memory_for_an_existing_volume_is_a_warning() {
     let mut simulation = Simulation::complete();
-    simulation.tier.spec.valkey.memory = Some(Quantity::new("4Gi"));
+    simulation.tier.spec.valkey.as_mut().unwrap().memory = Some(Quantity::new("4Gi"));
     restart_all(&mut simulation);
     assert_eq!(simulation.ready().0, Reason::Available);
     let message = simulation.ready().1;

@@ -238,6 +238,7 @@ impl ReleasedCluster {
                 execute(reading, action);
             }
             Action::Kafka(task) => panic!("no release has Kafka: {task:?}"),
+            Action::Replicated(task) => panic!("no release has this mode: {}", task.action),
             Action::Postgres(task) => panic!("a database gets the command {}", task.path),
             Action::Valkey(task) => panic!("a complete cache gets the command {:?}", task.action),
         }

@@ -56,6 +56,7 @@ pub(crate) fn describe(request: &Request) -> String {
         Request::Command(Action::Kafka(task)) => format!("declare {}", task.declare.topic),
         Request::Command(Action::RabbitMq(task)) => task.action.to_string(),
         Request::Command(Action::Valkey(task)) => task.action.to_string(),
+        Request::Command(Action::Replicated(task)) => task.action.to_string(),
         Request::PutStatus(object) => describe_status(object),
     }
 }

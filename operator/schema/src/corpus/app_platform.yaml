@@ -68,9 +68,7 @@ spec:
       memory: 32Mi
       maxAge: 2s
       resources: {requests: {cpu: 100m}, limits: {memory: 512Mi}}
-    zoneMajority: Allow
     classes: [{name: product, prefix: "product:", ttl: 5m, nearCache: {ttl: 1m, stale: 2s}}]
-    deletion: Delete
     imagePullSecrets: [{name: registry}]
     tolerations:
     - {key: dedicated, operator: Equal, effect: NoSchedule}
@@ -277,7 +275,7 @@ kind: AppPlatform
 metadata: {name: bound}
 spec:
   databases: [{name: main, postgres: {}}, {name: db, postgres: {}}]
-  caches: [{name: front, valkey: {}}, {name: cache, valkey: {}}]
+  caches: [{name: front, valkey: {}}, {name: cache, valkey: {mode: Sharded}, deletion: Delete}]
   brokers:
   - {name: receipts-mq, rabbitmq: {queues: [{name: receipts}]}}
   - {name: mq, rabbitmq: {queues: [{name: emails}]}}
@@ -555,3 +553,14 @@ spec:
     source: {rabbitmq: {broker: managed, queue: celery}}
     image: consumer
     probes: {startup: &program {exec: {command: [/bin/check]}}, readiness: *program, liveness: *program}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: AppPlatform
+metadata: {name: cached}
+spec:
+  caches:
+  - name: jobs
+    valkey: {mode: Replicated, keyspaceEvents: Ex}
+    proxy: {tls: {secretName: certificate, plaintext: Allow}}
+  - {name: managed, external: {secretName: access}}
+  - {name: one-zone, valkey: {}, zoneMajority: Allow}

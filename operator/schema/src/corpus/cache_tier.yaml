@@ -21,10 +21,8 @@ spec:
     memory: 32Mi
     maxAge: 2s
     resources: {requests: {cpu: 100m}, limits: {memory: 512Mi}}
-  zoneMajority: Allow
   classes:
   - {name: product, prefix: "product:", ttl: 5m, nearCache: {ttl: 1m, stale: 2s}}
-  deletion: Delete
   imagePullSecrets: [{name: registry}]
   tolerations:
   - {key: dedicated, operator: Equal, effect: NoSchedule}
@@ -35,7 +33,29 @@ apiVersion: orlop.dev/v1alpha1
 kind: CacheTier
 metadata: {name: small}
 spec:
+  deletion: Delete
   valkey:
+    mode: Sharded
     resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
   proxy:
     resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: CacheTier
+metadata: {name: replicated}
+spec:
+  valkey: {mode: Replicated, keyspaceEvents: Ex}
+  proxy: {tls: {secretName: certificate, plaintext: Allow}}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: CacheTier
+metadata: {name: external}
+spec:
+  external: {secretName: access}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: CacheTier
+metadata: {name: one-zone}
+spec:
+  valkey: {}
+  zoneMajority: Allow

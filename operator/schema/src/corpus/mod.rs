@@ -11,6 +11,7 @@
 
 mod application;
 mod brokers;
+mod caches;
 mod databases;
 mod fields;
 mod location;

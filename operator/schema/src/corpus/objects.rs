@@ -40,6 +40,8 @@ pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
                 0,
                 resources("/spec/valkey/resources", "spec.valkey.resources"),
             ));
+            let fields = ["spec", "spec.valkey", "spec.proxy"];
+            relations.extend(of_seed(2, super::caches::modes("/spec", fields)));
             relations.extend(of_seed(0, pod_options("/spec", "spec")));
         }
         "DatabaseTier" => {
@@ -117,6 +119,12 @@ fn of_application() -> Vec<(usize, Relation<'static>)> {
         "spec.brokers[1].kafka.nodes",
     ];
     relations.extend(of_seed(4, brokers::engines("/spec/brokers/1", fields)));
+    let fields = [
+        "spec.caches[0]",
+        "spec.caches[0].valkey",
+        "spec.caches[0].proxy",
+    ];
+    relations.extend(of_seed(5, super::caches::modes("/spec/caches/0", fields)));
     relations.extend(of_seed(
         4,
         brokers::own_consumer("/spec/workers/0", "spec.workers[0]"),

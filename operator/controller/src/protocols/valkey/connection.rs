@@ -11,7 +11,10 @@ use redis::{
 /// Time to connect and to authenticate.
 const CONNECT_DEADLINE: Duration = Duration::from_secs(1);
 
-pub(super) async fn connect(
+/// The [`message`] of a port on which nothing listens.
+pub(crate) const REFUSED: &str = "connection refused";
+
+pub(crate) async fn connect(
     source: &ValkeySource,
     address: IpAddr,
 ) -> Result<MultiplexedConnection, RedisError> {
@@ -34,7 +37,18 @@ pub(super) async fn connect(
 /// Whether the node refuses the user or the password.
 pub(super) fn is_refusal(error: &RedisError) -> bool {
     error.kind() == ErrorKind::AuthenticationFailed
-        || matches!(error.code(), Some("WRONGPASS" | "NOAUTH" | "NOPERM"))
+        || has_code(error, &["WRONGPASS", "NOAUTH", "NOPERM"])
+}
+
+/// Whether the node runs a script, and so executes nothing else.
+pub(super) fn is_busy(error: &RedisError) -> bool {
+    has_code(error, &["BUSY"])
+}
+
+/// `RedisError::code` has no answer for most errors of a pipeline.
+fn has_code(error: &RedisError, codes: &[&str]) -> bool {
+    let errors = error.clone().into_server_errors();
+    errors.is_some_and(|all| all.iter().any(|(_, it)| codes.contains(&it.code())))
 }
 
 pub(super) fn is_loading(error: &RedisError) -> bool {
@@ -44,7 +58,7 @@ pub(super) fn is_loading(error: &RedisError) -> bool {
 /// The text does not change while the cause is the same.
 pub(super) fn message(error: &RedisError) -> String {
     if error.is_connection_refusal() {
-        "connection refused".to_owned()
+        REFUSED.to_owned()
     } else if error.is_timeout() {
         "no answer in time".to_owned()
     } else if error.is_connection_dropped() {

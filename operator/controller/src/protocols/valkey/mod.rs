@@ -1,37 +1,33 @@
 //! Valkey over its own protocol: reads the state of all nodes, and sends commands to one node.
 
-mod connection;
+pub(super) mod connection;
+pub(super) mod nodes;
 mod statistics;
 mod transfer;
 
 use std::time::Duration;
 
 use anyhow::Context as _;
-use futures::future::join_all;
 use orlop_plan::{
-    ReadFailure, ValkeyNode, ValkeySource, ValkeyTask,
+    ReadFailure, ValkeySource, ValkeyTask,
     cache::{
         self, CacheReading,
         action::{Command, NodeRef},
         moves::MoveEntry,
-        reading::{Node, NodeId, NodeView, ParseError, Replication, State},
+        reading::{NodeId, NodeView, Replication, State},
     },
 };
 use redis::{RedisError, aio::MultiplexedConnection, pipe};
 use thiserror::Error;
 use tokio::time::timeout;
 
-use self::connection::{connect, is_loading, is_refusal, message};
 pub(super) use self::statistics::Nodes;
+use self::{
+    connection::{connect, is_refusal},
+    nodes::NODE_DEADLINE,
+};
 use super::Perform;
 use crate::pollers::Poll;
-
-/// Deadline of the calls to one node. It is longer than a loaded node needs, and shorter than the
-/// timeout of the pollers. All nodes are read concurrently.
-const NODE_DEADLINE: Duration = Duration::from_millis(1_500);
-
-/// Reads in one poll before a node that answered counts as unreachable.
-const READS_MAX: usize = 3;
 
 /// Error of a command.
 #[derive(Debug, Error)]
@@ -57,7 +53,7 @@ enum ValkeyError {
 impl Poll for ValkeySource {
     /// A Valkey cluster needs longer to detect a lost node.
     const INTERVAL: Duration = Duration::from_secs(1);
-    /// Enough for [`READS_MAX`] reads that all reach [`NODE_DEADLINE`].
+    /// Enough for [`nodes::READS_MAX`] reads that all reach [`NODE_DEADLINE`].
     const TIMEOUT: Duration = Duration::from_secs(5);
 
     async fn read(&self, last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
@@ -65,25 +61,15 @@ impl Poll for ValkeySource {
     }
 }
 
-/// Reads again if a node has stopped answering. An operator that gets no processor time for a second
-/// misses the deadline of all nodes, and would report a healthy cache as lost.
+/// See [`nodes::confirmed`].
 async fn confirmed<F: Future<Output = CacheReading>>(
     last: Option<&CacheReading>,
-    mut read: impl FnMut() -> F,
+    read: impl FnMut() -> F,
 ) -> CacheReading {
-    let has_gone_silent = |(name, node): (&String, &Node)| {
-        let before = last.and_then(|last| last.nodes.get(name));
-        matches!(node.state, State::Unreachable(_))
-            && before.is_some_and(|before| !matches!(before.state, State::Unreachable(_)))
+    let has_gone_silent = |new: &CacheReading| {
+        last.is_some_and(|last| nodes::has_gone_silent(&last.nodes, &new.nodes))
     };
-    let mut reading = read().await;
-    for _ in 1..READS_MAX {
-        if !reading.nodes.iter().any(has_gone_silent) {
-            break;
-        }
-        reading = read().await;
-    }
-    reading
+    nodes::confirmed(has_gone_silent, read).await
 }
 
 impl Perform for ValkeyTask {
@@ -92,25 +78,9 @@ impl Perform for ValkeyTask {
     }
 }
 
-/// Reads all nodes concurrently. The result contains the failures of single nodes.
 async fn read(source: &ValkeySource) -> CacheReading {
-    let nodes = source.nodes.iter().map(|node| async move {
-        let state = match node.address {
-            None => State::Absent,
-            Some(_) => timeout(NODE_DEADLINE, ask(source, node))
-                .await
-                .unwrap_or_else(|_| State::Unreachable("no answer in time".to_owned())),
-        };
-        let reading = Node {
-            address: node.address,
-            zone: node.zone.clone(),
-            state,
-        };
-        (node.name.clone(), reading)
-    });
-    CacheReading {
-        nodes: join_all(nodes).await.into_iter().collect(),
-    }
+    let nodes = nodes::read(source, |connection| ask(source, connection)).await;
+    CacheReading { nodes }
 }
 
 /// Reads the nodes again, and sends a command if it is still right. Otherwise it succeeds without a
@@ -142,24 +112,10 @@ async fn perform(task: &ValkeyTask) -> Result<(), ValkeyError> {
     Ok(())
 }
 
-async fn ask(source: &ValkeySource, node: &ValkeyNode) -> State {
-    let Some(address) = node.address else {
-        return State::Absent;
-    };
-    match view(source, address).await {
-        Ok(Ok(view)) => State::Up(Box::new(view)),
-        Ok(Err(error)) => State::Unreachable(error.to_string()),
-        Err(error) if is_refusal(&error) => State::Refused,
-        Err(error) if is_loading(&error) => State::Loading,
-        Err(error) => State::Unreachable(message(&error)),
-    }
-}
-
-async fn view(
+async fn ask(
     source: &ValkeySource,
-    address: std::net::IpAddr,
-) -> Result<Result<NodeView, ParseError>, RedisError> {
-    let mut connection = connect(source, address).await?;
+    mut connection: MultiplexedConnection,
+) -> Result<State, RedisError> {
     let (nodes, cluster, info, keys): (String, String, String, u64) = pipe()
         .cmd("CLUSTER")
         .arg("NODES")
@@ -170,6 +126,7 @@ async fn view(
         .arg("memory")
         .arg("persistence")
         .arg("replication")
+        .arg("keyspace")
         .cmd("DBSIZE")
         .query_async(&mut connection)
         .await?;
@@ -188,7 +145,7 @@ async fn view(
             Err(error) => return Err(error),
         }
     }
-    Ok(view)
+    Ok(nodes::state(view))
 }
 
 async fn send(source: &ValkeySource, action: &cache::Action) -> Result<(), ValkeyError> {

@@ -38,7 +38,13 @@ impl Servers for Nodes {
         let mut reads = Vec::new();
         for cache in context.informers.store::<CacheTier>().all() {
             let reader = (Kind::CacheTier, ObjectKey::of(&cache.metadata));
-            let Some(source) = context.pollers.valkey.source(&reader) else {
+            let without_shards = || Some(context.pollers.replicated.source(&reader)?.nodes);
+            let Some(source) = context
+                .pollers
+                .valkey
+                .source(&reader)
+                .or_else(without_shards)
+            else {
                 continue;
             };
             for node in &source.nodes {

@@ -13,7 +13,8 @@ use std::{
 use jiff::Timestamp;
 use orlop_crds::CacheTier;
 use orlop_plan::{
-    Entropy, Images, Object, Observed, Password, Reconciler, Settings, Write,
+    Entropy, Images, Object, Observed, Password, Reconciler, Settings, ValkeyNode, Write,
+    cache::reading::Node,
     cache::{Formation, Restarts, Shape, Size, ZoneRule},
 };
 use redis::{AsyncCommands as _, cluster::ClusterClient};
@@ -89,6 +90,7 @@ impl Servers {
             promotion: None,
             failover: None,
             restarts: Restarts::default(),
+            stopping: [].into(),
         };
         let node = |shard: u8| ValkeyNode {
             name: shape.pod(shard.into(), 0),

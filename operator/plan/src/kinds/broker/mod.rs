@@ -1,10 +1,9 @@
 //! BrokerTier: RabbitMQ with its queues, or Kafka with its topics.
 //!
-//! Each engine has a module. They share `nodes` for the pods that Orlop runs, `external` for the binding
-//! of a broker that runs elsewhere, and `counts` and `window` for numbers of messages.
+//! Each engine has a module. They share `nodes` for the pods that Orlop runs, and
+//! `counts` and `window` for numbers of messages.
 
 mod counts;
-mod external;
 pub(crate) mod kafka;
 mod nodes;
 pub(crate) mod rabbitmq;

@@ -1,5 +1,5 @@
-//! Commands to the nodes of a cache. Only these can be sent: there is no value for `FLUSHALL`,
-//! `CLUSTER RESET` or `CLUSTER FAILOVER TAKEOVER`.
+//! Commands to the nodes of a cache. Only these can be sent: there is no value for `FLUSHALL`
+//! or `CLUSTER RESET`.
 
 use std::{fmt, net::IpAddr};
 
@@ -38,6 +38,9 @@ pub enum Command {
     /// `CLUSTER FAILOVER FORCE`. The other primaries elect the replica although its own primary
     /// does not answer.
     Promote,
+    /// `CLUSTER FAILOVER TAKEOVER`. The replica takes the slots without an election, because too few
+    /// primaries are left to vote.
+    TakeOver,
     /// `CLUSTER REPLICATE NO ONE`. Makes a replica in a shard without slots an empty primary.
     Detach,
     /// `CLUSTER MIGRATESLOTS`. Starts an atomic move of slots with their keys.
@@ -76,6 +79,7 @@ impl Command {
             Self::Forget(lost) => vec!["FORGET".into(), lost.to_string()],
             Self::Failover => vec!["FAILOVER".into()],
             Self::Promote => vec!["FAILOVER".into(), "FORCE".into()],
+            Self::TakeOver => vec!["FAILOVER".into(), "TAKEOVER".into()],
             Self::Detach => vec!["REPLICATE".into(), "NO".into(), "ONE".into()],
             Self::MoveSlots(Transfer { slots, target, .. }) => vec![
                 "MIGRATESLOTS".into(),
@@ -105,6 +109,7 @@ impl fmt::Display for Action {
             Command::Forget(lost) => write!(f, "remove lost node {lost} from {node}"),
             Command::Failover => write!(f, "fail over to {node} with the consent of its primary"),
             Command::Promote => write!(f, "promote {node} without its primary"),
+            Command::TakeOver => write!(f, "promote {node} without an election"),
             Command::Detach => write!(f, "make {node} the primary of its empty shard"),
             Command::MoveSlots(it) | Command::MoveKeys(it) => {
                 write!(
@@ -122,11 +127,11 @@ impl fmt::Display for Action {
 mod tests {
     use super::*;
 
-    /// Arguments that destroy data or bypass the agreement of the cluster.
-    const FORBIDDEN: [&str; 5] = ["FLUSHALL", "FLUSHDB", "RESET", "TAKEOVER", "DELSLOTS"];
+    /// Arguments that destroy data.
+    const FORBIDDEN: [&str; 4] = ["FLUSHALL", "FLUSHDB", "RESET", "DELSLOTS"];
 
     #[test]
-    fn no_command_destroys_data_or_bypasses_the_cluster() {
+    fn no_command_destroys_data_and_only_promotions_are_forced() {
         let id = NodeId::parse(&"a".repeat(40)).unwrap();
         let peer = NodeRef {
             name: "cache-0-0-0".into(),
@@ -141,6 +146,7 @@ mod tests {
             Command::Forget(id),
             Command::Failover,
             Command::Promote,
+            Command::TakeOver,
             Command::Detach,
             Command::MoveSlots(Transfer {
                 slots: SlotRange::of_shard(0, 3),
@@ -159,6 +165,7 @@ mod tests {
                 | Command::Forget(_)
                 | Command::Failover
                 | Command::Promote
+                | Command::TakeOver
                 | Command::Detach
                 | Command::MoveSlots(_)
                 | Command::MoveKeys(_)
@@ -173,6 +180,8 @@ mod tests {
             );
             let is_forced = words.iter().any(|word| word == "FORCE");
             assert_eq!(is_forced, *command == Command::Promote, "{words:?}");
+            let is_unelected = words.iter().any(|word| word == "TAKEOVER");
+            assert_eq!(is_unelected, *command == Command::TakeOver, "{words:?}");
         }
         assert_eq!(
             all[1].words(6379).unwrap(),

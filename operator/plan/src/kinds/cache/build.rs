@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::{
-    ByteString,
     api::{
         apps::v1::StatefulSet,
         core::v1::{
             Affinity, ConfigMap, PodAffinityTerm, PodAntiAffinity, Probe, Secret, Service,
-            ServicePort, ServiceSpec, TCPSocketAction, TopologySpreadConstraint,
+            TCPSocketAction, TopologySpreadConstraint,
         },
         policy::v1::PodDisruptionBudget,
     },
@@ -22,17 +21,21 @@ use serde_json::json;
 use super::{
     config::{
         self, ACCESS_PATH, APP_USER, BUS_PORT, CONF, CONFIG_PATH, DATA_PATH, PORT, Passwords,
-        REPLICATION, USERS,
+        REPLICATION, SENTINEL_CONF, SENTINEL_USERS, USERS,
     },
-    proxy,
+    proxy, sentinels,
     shape::ZoneRule,
     sizes,
+    tls::Certificate,
     validate::ValidatedCache,
 };
 use crate::{
     Object, Observed,
     engine::diff::fingerprint,
-    kinds::tier::{self, Credential, Credentials, DataNodes, Mounted, Rendering},
+    kinds::tier::{
+        self, Credential, Credentials, DataNodes, Mounted, Rendering, Tier,
+        external::{AUTHORITY, Entries},
+    },
     kube::{labels, pods},
 };
 
@@ -76,11 +79,7 @@ impl CacheCredentials {
         Self(Credentials::of(&cache.tier, &CREDENTIALS, observed))
     }
 
-    pub(super) fn admin_password(&self) -> &str {
-        self.0.get(ADMIN_PASSWORD)
-    }
-
-    fn passwords(&self) -> Passwords<'_> {
+    pub(super) fn passwords(&self) -> Passwords<'_> {
         Passwords {
             admin: self.0.get(ADMIN_PASSWORD),
             app: self.0.get(PASSWORD),
@@ -117,23 +116,33 @@ pub(super) fn keep_rendering(
 /// and index of each node.
 pub(super) fn objects(
     cache: &ValidatedCache,
-    credentials: &CacheCredentials,
+    (credentials, certificate): (&CacheCredentials, &Certificate),
     nodes: &[(u16, u16)],
     observed: &Observed,
 ) -> Vec<Object> {
     let CacheCredentials(all) = credentials;
+    let leads_to_proxy = cache.proxy.iter().any(|it| proxy::serves(it, observed));
     let mut objects: Vec<Object> = vec![
         all.auth(&cache.tier, BTreeMap::new()).into(),
         access(cache, credentials).into(),
-        binding(cache, all).into(),
+        binding(cache, all, certificate).into(),
         config_map(cache).into(),
         nodes_service(cache).into(),
-        service(cache, proxy::serves(cache, observed)).into(),
+        service(&cache.tier, leads_to_proxy).into(),
         disruption_budget(cache).into(),
     ];
     let stateful_sets = stateful_sets(cache, credentials, nodes, observed);
     objects.extend(stateful_sets.into_iter().map(Object::from));
-    objects.extend(proxy::objects(cache, all.get(PASSWORD)));
+    if cache.is_replicated() {
+        objects.extend(sentinels::objects(
+            cache,
+            &credentials.passwords(),
+            observed,
+        ));
+    }
+    if let Some(proxy) = &cache.proxy {
+        objects.extend(proxy::objects(proxy, all.get(PASSWORD), certificate));
+    }
     objects
 }
 
@@ -147,14 +156,18 @@ fn stateful_sets(
     let passwords = credentials.passwords();
     let config = fingerprint(&json!([
         config::conf(cache),
-        config::users(&passwords, cache.rendering),
+        config::users_at_start(cache, &passwords),
         config::replication(&passwords),
     ]));
-    let stateful_set = |&(shard, index): &(u16, u16)| {
-        let storage = cache
-            .volumes
-            .template(&cache.shape.stateful_set(shard, index), observed);
-        node(cache, (shard, index), storage, config.clone()).stateful_set(&cache.tier)
+    let stateful_set = |position: &(u16, u16)| {
+        let mut set = node(cache, *position, config.clone(), observed).stateful_set(&cache.tier);
+        let pod = set.spec.as_mut().and_then(|it| it.template.spec.as_mut());
+        let container = pod.and_then(|pod| pod.containers.first_mut());
+        if let Some(container) = container.filter(|_| cache.is_replicated()) {
+            // In this time the operator makes a primary hand over.
+            container.lifecycle = Some(pods::drain_pause());
+        }
+        set
     };
     nodes.iter().map(stateful_set).collect()
 }
@@ -175,22 +188,24 @@ pub(super) fn host(cache: &ValidatedCache) -> String {
 /// with the credentials is immutable.
 fn access(cache: &ValidatedCache, credentials: &CacheCredentials) -> Secret {
     let passwords = credentials.passwords();
-    let files = [
-        (USERS, config::users(&passwords, cache.rendering)),
+    let mut files = vec![
+        (USERS, config::users(cache, &passwords)),
         (REPLICATION, config::replication(&passwords)),
     ];
-    let files = files.map(|(name, text)| (name.to_owned(), ByteString(text.into_bytes())));
+    if cache.is_replicated() {
+        files.push((SENTINEL_CONF, config::sentinel_conf(&passwords)));
+        files.push((SENTINEL_USERS, config::sentinel_users(&passwords)));
+    }
     Secret {
         metadata: cache.tier.metadata(cache.tier.object_name("access")),
         type_: Some("Opaque".to_owned()),
-        data: Some(files.into()),
+        data: Some(tier::credentials::bytes(files)),
         ..Secret::default()
     }
 }
 
 /// The entry `nodes` contains the addresses of all nodes for clients of a cluster.
-fn binding(cache: &ValidatedCache, credentials: &Credentials) -> Secret {
-    let (host, password) = (host(cache), credentials.get(PASSWORD));
+fn binding(cache: &ValidatedCache, credentials: &Credentials, certificate: &Certificate) -> Secret {
     let nodes = cache.tier.host(&nodes_name(cache), &cache.cluster_domain);
     let nodes: Vec<_> = cache
         .shape
@@ -198,20 +213,31 @@ fn binding(cache: &ValidatedCache, credentials: &Credentials) -> Secret {
         .positions()
         .map(|(shard, index)| format!("{}.{nodes}:{PORT}", cache.shape.pod(shard, index)))
         .collect();
-    let entries = [
+    let mut entries = entries(&host(cache), credentials.get(PASSWORD), certificate);
+    entries.insert("nodes", nodes.join(","));
+    tier::binding(&cache.tier, entries)
+}
+
+/// The entries of a binding that lead to the cache's own Service.
+pub(super) fn entries(host: &str, password: &str, certificate: &Certificate) -> Entries {
+    let scheme = certificate.scheme();
+    let mut entries = Entries::from([
         ("type", "redis".to_owned()),
         ("provider", "orlop".to_owned()),
         (
             "uri",
-            format!("redis://{APP_USER}:{password}@{host}:{PORT}"),
+            format!("{scheme}://{APP_USER}:{password}@{host}:{PORT}"),
         ),
-        ("host", host),
+        ("host", host.to_owned()),
         ("port", PORT.to_string()),
-        ("nodes", nodes.join(",")),
         ("username", APP_USER.to_owned()),
         ("password", password.to_owned()),
-    ];
-    tier::binding(&cache.tier, entries.into())
+    ]);
+    if certificate.is_published {
+        entries.insert("ssl", true.to_string());
+        entries.extend(certificate.authority.clone().map(|it| (AUTHORITY, it)));
+    }
+    entries
 }
 
 fn config_map(cache: &ValidatedCache) -> ConfigMap {
@@ -228,49 +254,27 @@ fn nodes_name(cache: &ValidatedCache) -> String {
 
 /// Gives each node its DNS name, also while it is not ready.
 fn nodes_service(cache: &ValidatedCache) -> Service {
-    Service {
-        metadata: cache.tier.metadata(nodes_name(cache)),
-        spec: Some(ServiceSpec {
-            cluster_ip: Some("None".to_owned()),
-            publish_not_ready_addresses: Some(true),
-            selector: Some(cache.tier.selector()),
-            ports: Some(PORTS.map(service_port).into()),
-            ..ServiceSpec::default()
-        }),
-        ..Service::default()
-    }
+    tier::headless(&cache.tier, None, ports(cache))
 }
 
-fn service(cache: &ValidatedCache, leads_to_proxy: bool) -> Service {
-    let (selector, target) = if leads_to_proxy {
-        (proxy::proxy_selector(&cache.tier.name), proxy::PORT_NAME)
+/// Only the nodes of a cluster talk to each other on a port of their own.
+fn ports(cache: &ValidatedCache) -> &'static [(&'static str, u16)] {
+    if cache.is_replicated() {
+        &PORTS[..1]
     } else {
-        (cache.tier.selector(), PORTS[0].0)
-    };
-    let port = ServicePort {
-        target_port: Some(IntOrString::String(target.to_owned())),
-        ..service_port(PORTS[0])
-    };
-    Service {
-        metadata: cache.tier.metadata(cache.tier.name.clone()),
-        spec: Some(ServiceSpec {
-            type_: Some("ClusterIP".to_owned()),
-            selector: Some(selector),
-            ports: Some(vec![port]),
-            ..ServiceSpec::default()
-        }),
-        ..Service::default()
+        &PORTS
     }
 }
 
-fn service_port((name, number): (&str, u16)) -> ServicePort {
-    ServicePort {
-        name: Some(name.to_owned()),
-        port: i32::from(number),
-        protocol: Some("TCP".to_owned()),
-        target_port: Some(IntOrString::String(name.to_owned())),
-        ..ServicePort::default()
+pub(super) fn service(tier: &Tier, leads_to_proxy: bool) -> Service {
+    let mut service = tier::service(tier, tier.name.clone(), None, &PORTS[..1]);
+    if let Some(spec) = service.spec.as_mut().filter(|_| leads_to_proxy) {
+        spec.selector = Some(proxy::proxy_selector(&tier.name));
+        for port in spec.ports.iter_mut().flatten() {
+            port.target_port = Some(IntOrString::String(proxy::PORT_NAME.to_owned()));
+        }
     }
+    service
 }
 
 /// Allows voluntary disruptions of one node at a time.
@@ -285,23 +289,43 @@ fn disruption_budget(cache: &ValidatedCache) -> PodDisruptionBudget {
         match_expressions: cache.effective.proxy_replicas.map(|_| vec![only_nodes]),
         ..label_selector_of(cache.tier.selector())
     };
+    let mut spec = pods::one_by_one(selector);
+    // A pod is ready before it has copied the data, and cannot take over from the primary until then.
+    if cache.is_replicated() && cache.lacks_copies {
+        spec.max_unavailable = Some(IntOrString::Int(0));
+    }
     PodDisruptionBudget {
         metadata: cache.tier.metadata(cache.tier.name.clone()),
-        spec: Some(pods::one_by_one(selector)),
+        spec: Some(spec),
         ..PodDisruptionBudget::default()
     }
 }
 
-fn node(
-    cache: &ValidatedCache,
+pub(super) fn node<'a>(
+    cache: &'a ValidatedCache,
     (shard, index): (u16, u16),
-    storage: tier::Storage,
     config: String,
-) -> DataNodes<'_> {
+    observed: &Observed,
+) -> DataNodes<'a> {
+    let name = cache.shape.stateful_set(shard, index);
+    let (announce, affinity, spread) = if cache.is_replicated() {
+        // A preference, so that the cache also starts where there is only one zone.
+        let mut selector = cache.tier.selector();
+        selector.insert(labels::SHARD.to_owned(), shard.to_string());
+        ("--replica-announce-ip", None, pods::spread(&selector))
+    } else {
+        let affinity = Some(avoid_own_shard(cache, shard));
+        (
+            "--cluster-announce-ip",
+            affinity,
+            vec![spread_over_zones(cache, index)],
+        )
+    };
     let default_resources = || sizes::resources(cache.memory, cache.rendering);
     let resources = cache.resources.clone().unwrap_or_else(default_resources);
     DataNodes {
-        name: cache.shape.stateful_set(shard, index),
+        storage: cache.volumes.template(&name, observed),
+        name,
         extra_labels: BTreeMap::from([
             (labels::SHARD.to_owned(), shard.to_string()),
             (labels::NODE_INDEX.to_owned(), index.to_string()),
@@ -316,40 +340,47 @@ fn node(
         args: Some(vec![
             format!("{CONFIG_PATH}/{CONF}"),
             // The address for other nodes and clients. The node may detect another one.
-            "--cluster-announce-ip".to_owned(),
+            announce.to_owned(),
             "$(POD_IP)".to_owned(),
         ]),
         env: vec![pods::own_address()],
-        ports: PORTS.map(|(name, number)| (name, i32::from(number))).into(),
+        ports: ports(cache)
+            .iter()
+            .map(|(name, number)| (*name, i32::from(*number)))
+            .collect(),
         data_path: DATA_PATH,
-        storage,
         shared_memory: None,
         mounted: vec![
             Mounted::config_map(cache.tier.object_name("config"), CONFIG_PATH),
             Mounted::secret(cache.tier.object_name("access"), ACCESS_PATH),
         ],
         scratch: Vec::new(),
-        startup: Some(Probe {
-            failure_threshold: Some(STARTUP_FAILURES_MAX),
-            ..port_probe(STARTUP_PERIOD_SECS)
-        }),
-        readiness: Some(port_probe(READINESS_PERIOD_SECS)),
+        startup: Some(startup_probe(PORTS[0].0)),
+        readiness: Some(readiness_probe(PORTS[0].0)),
         // A replica replaces a node that hangs, and the operator reports the node.
         liveness: None,
         grace_secs: GRACE_SECS,
-        affinity: Some(avoid_own_shard(cache, shard)),
-        spread: vec![spread_over_zones(cache, index)],
+        affinity,
+        spread,
         config,
     }
 }
 
-fn port_probe(period_secs: i32) -> Probe {
+pub(super) fn startup_probe(port: &str) -> Probe {
+    Probe {
+        failure_threshold: Some(STARTUP_FAILURES_MAX),
+        period_seconds: Some(STARTUP_PERIOD_SECS),
+        ..readiness_probe(port)
+    }
+}
+
+pub(super) fn readiness_probe(port: &str) -> Probe {
     Probe {
         tcp_socket: Some(TCPSocketAction {
-            port: IntOrString::String(PORTS[0].0.to_owned()),
+            port: IntOrString::String(port.to_owned()),
             ..TCPSocketAction::default()
         }),
-        period_seconds: Some(period_secs),
+        period_seconds: Some(READINESS_PERIOD_SECS),
         timeout_seconds: Some(2),
         ..Probe::default()
     }

@@ -6,6 +6,7 @@ use orlop_crds::Reason;
 
 use super::{
     placement::{ShardZones, crowded_zone},
+    reading::State,
     shape::Promotion,
 };
 
@@ -18,6 +19,12 @@ pub enum CacheCause {
     PasswordRefused(Vec<String>),
     /// Pods that load their data from their volumes.
     Loading(Vec<String>),
+    /// Pods that run a script which does not end.
+    ScriptRuns(Vec<String>),
+    /// Fewer Sentinels answer than the cache should have.
+    SentinelsMissing,
+    /// The Sentinels are learning the primary, its replicas or each other.
+    Watching,
     /// Pods that cannot write to their volumes.
     WritesFail(Vec<String>),
     /// Nodes are being connected to each other.
@@ -86,6 +93,25 @@ pub enum CacheCause {
 }
 
 impl CacheCause {
+    /// The most severe reason why these pods do not answer. `None` if there is no pod.
+    pub(super) fn of_absent<'a, View: 'a>(
+        pods: impl Iterator<Item = (&'a str, Option<&'a State<View>>)>,
+    ) -> Option<Self> {
+        let pods: Vec<_> = pods.collect();
+        let named = |wanted: fn(Option<&State<View>>) -> bool| {
+            let pods = pods.iter().filter(|(_, state)| wanted(*state));
+            let names: Vec<_> = pods.map(|(name, _)| (*name).to_owned()).collect();
+            (!names.is_empty()).then_some(names)
+        };
+        named(|state| matches!(state, Some(State::Refused)))
+            .map(Self::PasswordRefused)
+            .or_else(|| named(|state| matches!(state, Some(State::Busy))).map(Self::ScriptRuns))
+            .or_else(|| {
+                named(|state| !matches!(state, Some(State::Loading))).map(Self::NotAnswering)
+            })
+            .or_else(|| named(|_| true).map(Self::Loading))
+    }
+
     pub(super) fn of_crowded_zone(shards: &[ShardZones<'_>]) -> Option<Self> {
         crowded_zone(shards).map(|(zone, primaries)| Self::ZoneHoldsMajority {
             zone: zone.to_owned(),
@@ -99,16 +125,20 @@ impl CacheCause {
     #[must_use]
     pub const fn reason(&self, formed: bool) -> Reason {
         match self {
-            Self::NotAnswering(_) | Self::FailingOver { .. } | Self::AttachingReplicas { .. }
+            Self::NotAnswering(_)
+            | Self::SentinelsMissing
+            | Self::FailingOver { .. }
+            | Self::AttachingReplicas { .. }
                 if formed =>
             {
                 Reason::Degraded
             }
-            Self::NotAnswering(_) | Self::Loading(_) => Reason::Starting,
+            Self::NotAnswering(_) | Self::SentinelsMissing | Self::Loading(_) => Reason::Starting,
             Self::PasswordRefused(_) => Reason::CredentialsRefused,
             Self::WritesFail(_) => Reason::DiskFull,
-            Self::Connecting if formed => Reason::Progressing,
+            Self::Connecting | Self::Watching if formed => Reason::Progressing,
             Self::Connecting
+            | Self::Watching
             | Self::AssigningSlots
             | Self::AttachingReplicas { .. }
             | Self::FailingOver { .. } => Reason::Forming,
@@ -127,6 +157,7 @@ impl CacheCause {
             | Self::NoMajority { .. }
             | Self::DataLost { .. }
             | Self::OwnersMissing
+            | Self::ScriptRuns(_)
             | Self::PromotionNeeded { .. } => Reason::ShardLost,
             Self::DuplicateIdentity { .. }
             | Self::DifferentClusters { .. }
@@ -145,6 +176,9 @@ impl CacheCause {
             Self::PasswordRefused(_) => {
                 "Orlop restarts them one by one, and they read the password at their start"
             }
+            Self::ScriptRuns(_) => {
+                "send `SCRIPT KILL` or `FUNCTION KILL` to the cache; a script that has written cannot be ended that way, so delete its pod"
+            }
             Self::WritesFail(_) => {
                 "raise `storage` if the storage class allows expansion, or create a cache with more"
             }
@@ -162,7 +196,9 @@ impl CacheCause {
             Self::MoveFails { .. } => {
                 "raise `memory`, or read the logs of the pod; the move is repeated"
             }
-            Self::TooFull { .. } => "raise `memory` or `shards`, or set an `evictionPolicy`",
+            Self::TooFull { .. } => {
+                "raise `memory` or `shards`, or set an `evictionPolicy` that covers the keys"
+            }
             Self::NoPrimary { .. } => {
                 "delete the pods of this shard and their volume claims, which contain no slots"
             }
@@ -191,6 +227,11 @@ impl fmt::Display for CacheCause {
                  writes in this state",
                 pods.join(", ")
             ),
+            Self::ScriptRuns(pods) => {
+                write!(f, "{} run a script that does not end", pods.join(", "))
+            }
+            Self::SentinelsMissing => f.write_str("not all Sentinels answer"),
+            Self::Watching => f.write_str("the Sentinels are learning the nodes"),
             Self::Connecting => f.write_str("the nodes are being connected"),
             Self::AssigningSlots => f.write_str("the slots are being assigned"),
             Self::AttachingReplicas { shard } => {
@@ -206,8 +247,8 @@ impl fmt::Display for CacheCause {
             ),
             Self::PromotionNeeded { shard, promotion } => write!(
                 f,
-                "the primary of shard {shard} does not answer, and the last writes may be missing \
-                 on its replica {}",
+                "the primary of shard {shard} does not answer, and its replica {} cannot take over by \
+                 itself and may lack the last writes",
                 promotion.pod
             ),
             Self::BalancingZones { shard } => {

@@ -245,21 +245,7 @@ impl<'a> ClusterView<'a> {
 
     /// The most severe reason why nodes do not answer. `None` if all answer.
     pub(super) fn absence(&self) -> Option<CacheCause> {
-        let named = |wanted: fn(Option<&State>) -> bool| {
-            let names: Vec<_> = self
-                .missing
-                .iter()
-                .filter(|missing| wanted(missing.state))
-                .map(|missing| missing.name.clone())
-                .collect();
-            (!names.is_empty()).then_some(names)
-        };
-        named(|state| matches!(state, Some(State::Refused)))
-            .map(CacheCause::PasswordRefused)
-            .or_else(|| {
-                named(|state| !matches!(state, Some(State::Loading))).map(CacheCause::NotAnswering)
-            })
-            .or_else(|| named(|_| true).map(CacheCause::Loading))
+        CacheCause::of_absent(self.missing.iter().map(|it| (it.name.as_str(), it.state)))
     }
 }
 

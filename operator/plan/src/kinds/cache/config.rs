@@ -2,8 +2,6 @@
 //!
 //! Directives: <https://valkey.io/topics/valkey.conf/>. Users: <https://valkey.io/topics/acl/>.
 
-use std::fmt::Write as _;
-
 use sha2::{Digest as _, Sha256};
 
 use super::{
@@ -16,11 +14,15 @@ pub(super) const PORT: u16 = 6379;
 /// Port between the nodes. The cluster protocol adds 10,000 to the port for clients.
 pub(super) const BUS_PORT: u16 = 16_379;
 
+pub(super) const SENTINEL_PORT: u16 = 26_379;
+
 pub(super) const CONFIG_PATH: &str = "/etc/valkey/config";
 pub(super) const CONF: &str = "valkey.conf";
 pub(super) const ACCESS_PATH: &str = "/etc/valkey/access";
 pub(super) const USERS: &str = "users.acl";
 pub(super) const REPLICATION: &str = "replication.conf";
+pub(super) const SENTINEL_CONF: &str = "sentinel.conf";
+pub(super) const SENTINEL_USERS: &str = "sentinel.acl";
 /// Mount path of the volume. The official image expects it there too.
 pub(super) const DATA_PATH: &str = "/data";
 
@@ -30,6 +32,9 @@ pub(super) const ADMIN_USER: &str = "orlop-admin";
 pub(super) const APP_USER: &str = "app";
 /// The replicas' user on their primary.
 const REPLICA_USER: &str = "orlop-replica";
+
+/// The Sentinels' user on the nodes and on each other.
+pub(super) const SENTINEL_USER: &str = "orlop-sentinel";
 
 /// Time without an answer after which a node suspects another one. A replica is promoted within
 /// seconds, and a node that forks a process for saving is not suspected.
@@ -52,11 +57,26 @@ const REPLICA_MOVES: &str = "~* -@all +@write -flushall -flushdb +select +multi 
     -cluster|addslots -cluster|addslotsrange -cluster|setslot -cluster|failover -cluster|forget \
     -cluster|meet -cluster|replicate -cluster|set-config-epoch";
 
+const OF_CLIENTS: &str = "~* &* +@all -@admin -@dangerous";
+/// Permissions of clients beside those that are neither `@admin` nor `@dangerous`. Libraries for caches,
+/// sessions and job queues use them. `CONFIG GET` shows the replicas' password, which gives access to
+/// no other data than the clients have.
+const CLIENT_COMMANDS: &str = " +keys +flushdb +flushall +swapdb +sort +sort_ro +restore +role +lastsave \
+    +config|get +client|list";
+
 /// Passwords of all users.
 pub(super) struct Passwords<'a> {
     pub(super) admin: &'a str,
     pub(super) app: &'a str,
     pub(super) replica: &'a str,
+}
+
+impl Passwords<'_> {
+    /// A client can make a Sentinel send its password to any address, by a message to the channel of
+    /// the Sentinels. So it is not that of the operator, and does not reveal it.
+    pub(super) fn sentinel(&self) -> String {
+        hash(&format!("{SENTINEL_USER} {}", self.admin))
+    }
 }
 
 /// Content of `valkey.conf`.
@@ -67,7 +87,11 @@ pub(super) struct Passwords<'a> {
 ///   The operator promotes replicas after a restart, see `verification.rs`.
 /// - `repl-diskless-sync-delay 0`: a replica copies at once and does not wait for other replicas.
 pub(super) fn conf(cache: &ValidatedCache) -> String {
-    let text = conf_of_rendering_1(cache);
+    let text = if cache.is_replicated() {
+        conf_without_shards(cache)
+    } else {
+        conf_of_rendering_1(cache)
+    };
     match cache.rendering {
         Rendering::V1 => text,
         Rendering::V2 => {
@@ -83,6 +107,37 @@ auto-aof-rewrite-min-size {rewrite}
             )
         }
     }
+}
+
+/// - `replicaof`: each node starts as the replica of an address where nothing listens. So a primary that
+///   comes back empty takes no writes, and no replica can copy from it.
+/// - `replica-priority 0`: the Sentinels do not promote it. The operator raises the priority when the
+///   node has all data.
+/// - `appenddirname`: the volume may be from a deleted cache with shards, and contain a part of its keys.
+fn conf_without_shards(cache: &ValidatedCache) -> String {
+    let (memory, policy) = (cache.memory, eviction(cache));
+    let events = cache.keyspace_events.as_deref().unwrap_or_default();
+    format!(
+        "port {PORT}
+protected-mode no
+dir {DATA_PATH}
+aclfile {ACCESS_PATH}/{USERS}
+include {ACCESS_PATH}/{REPLICATION}
+
+replicaof 127.0.0.1 1
+replica-priority 0
+repl-diskless-sync-delay 0
+
+appendonly yes
+appenddirname replicated
+appendfsync everysec
+save \"\"
+
+maxmemory {memory}
+maxmemory-policy {policy}
+notify-keyspace-events \"{events}\"
+"
+    )
 }
 
 /// This text must not change: a change would restart the nodes of every existing cache.
@@ -117,9 +172,43 @@ maxmemory-policy {policy}
     )
 }
 
-/// Users with the least permissions. The operator can move keys but has no command that reads them,
-/// clients cannot change the cluster, and nobody can empty it.
-pub(super) fn users(passwords: &Passwords<'_>, rendering: Rendering) -> String {
+/// Content of `users.acl`. Each user has the least permissions: the operator has no command that reads
+/// keys, and clients cannot change the nodes.
+pub(super) fn users(cache: &ValidatedCache, passwords: &Passwords<'_>) -> String {
+    if !cache.is_replicated() {
+        return users_of_cluster(passwords, cache.rendering, CLIENT_COMMANDS);
+    }
+    let of_operator = "-@all +ping +info +replicaof +failover +config|set";
+    // https://valkey.io/topics/acl/#acl-rules-for-sentinel-and-replicas
+    let of_sentinel = "resetchannels &__sentinel__:hello -@all +ping +info +role +multi +exec +subscribe \
+        +publish +slaveof +replicaof +config|rewrite +client|setname +client|kill +script|kill";
+    acl(&[
+        (ADMIN_USER, passwords.admin, of_operator),
+        (
+            REPLICA_USER,
+            passwords.replica,
+            "-@all +ping +psync +replconf",
+        ),
+        (SENTINEL_USER, &passwords.sentinel(), of_sentinel),
+        (
+            APP_USER,
+            passwords.app,
+            &format!("{OF_CLIENTS} +info{CLIENT_COMMANDS}"),
+        ),
+    ])
+}
+
+/// The part of the users whose change restarts the nodes. A cache with shards may be older than
+/// [`CLIENT_COMMANDS`], and an upgrade restarts nothing. Its nodes get them at their next start.
+pub(super) fn users_at_start(cache: &ValidatedCache, passwords: &Passwords<'_>) -> String {
+    if cache.is_replicated() {
+        users(cache, passwords)
+    } else {
+        users_of_cluster(passwords, cache.rendering, "")
+    }
+}
+
+fn users_of_cluster(passwords: &Passwords<'_>, rendering: Rendering, further: &str) -> String {
     let operator = [
         "ping",
         "info",
@@ -149,28 +238,58 @@ pub(super) fn users(passwords: &Passwords<'_>, rendering: Rendering) -> String {
         "cluster|keyslot",
         "cluster|countkeysinslot",
     ];
-    let mut text = "user default off\n".to_owned();
-    let mut user = |name: &str, password: &str, permissions: &str, commands: &[&str]| {
-        let hash = Sha256::digest(password.as_bytes())
-            .iter()
-            .fold(String::new(), |text, byte| text + &format!("{byte:02x}"));
-        let commands: String = commands.iter().fold(String::new(), |mut text, command| {
-            text.push_str(" +");
-            text.push_str(command);
-            text
-        });
-        // Writing to a String cannot fail.
-        writeln!(text, "user {name} on #{hash} {permissions}{commands}").unwrap_or_default();
-    };
-    user(ADMIN_USER, passwords.admin, of_operator, &operator);
-    user(REPLICA_USER, passwords.replica, of_replica, &replica);
-    user(
-        APP_USER,
-        passwords.app,
-        "~* &* +@all -@admin -@dangerous",
-        &applications,
-    );
-    text
+    let with =
+        |permissions: &str, commands: &[&str]| format!("{permissions} +{}", commands.join(" +"));
+    acl(&[
+        (ADMIN_USER, passwords.admin, &with(of_operator, &operator)),
+        (REPLICA_USER, passwords.replica, &with(of_replica, &replica)),
+        (
+            APP_USER,
+            passwords.app,
+            &(with(OF_CLIENTS, &applications) + further),
+        ),
+    ])
+}
+
+/// The part of a Sentinel's configuration that it does not write itself. It names no primary, because
+/// that changes: the operator sends it.
+pub(super) fn sentinel_conf(passwords: &Passwords<'_>) -> String {
+    let password = passwords.sentinel();
+    format!(
+        "port {SENTINEL_PORT}
+dir {DATA_PATH}
+aclfile {ACCESS_PATH}/{SENTINEL_USERS}
+sentinel sentinel-user {SENTINEL_USER}
+sentinel sentinel-pass {password}
+"
+    )
+}
+
+/// The proxy asks the Sentinels for the primary with the clients' user.
+pub(super) fn sentinel_users(passwords: &Passwords<'_>) -> String {
+    let of_peers = "allchannels -@all +ping +publish +client|setname +sentinel";
+    acl(&[
+        (ADMIN_USER, passwords.admin, "-@all +ping +info +sentinel"),
+        (SENTINEL_USER, &passwords.sentinel(), of_peers),
+        (APP_USER, passwords.app, "-@all +sentinel|masters"),
+    ])
+}
+
+/// A file with these users: name, password and permissions.
+fn acl(users: &[(&str, &str, &str)]) -> String {
+    let lines = users.iter().map(|(name, password, permissions)| {
+        format!("user {name} on #{} {permissions}\n", hash(password))
+    });
+    std::iter::once("user default off\n".to_owned())
+        .chain(lines)
+        .collect()
+}
+
+fn hash(password: &str) -> String {
+    let digest = Sha256::digest(password.as_bytes());
+    digest
+        .iter()
+        .fold(String::new(), |text, byte| text + &format!("{byte:02x}"))
 }
 
 pub(super) fn replication(passwords: &Passwords<'_>) -> String {

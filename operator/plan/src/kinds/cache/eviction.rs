@@ -32,10 +32,15 @@ pub(crate) fn set_eviction_defaults(components: &mut [Object], observed: &Observ
         let name = cache.metadata.name.as_deref().unwrap_or_default();
         let has_none = matches!(
             observed.get(Kind::CacheTier, name),
-            Some(Object::CacheTier(live)) if live.spec.valkey.eviction_policy.is_none()
+            Some(Object::CacheTier(live)) if live.spec.valkey.iter().all(|it| it.eviction_policy.is_none())
         );
-        if used.contains(name) && !has_none {
-            cache.spec.valkey.eviction_policy.get_or_insert(DEFAULT);
+        if let Some(valkey) = cache
+            .spec
+            .valkey
+            .as_mut()
+            .filter(|_| used.contains(name) && !has_none)
+        {
+            valkey.eviction_policy.get_or_insert(DEFAULT);
         }
     }
 }
@@ -71,7 +76,7 @@ mod tests {
         let mut components = [cache(declared), api];
         set_eviction_defaults(&mut components, &observed);
         match &components[0] {
-            Object::CacheTier(cache) => cache.spec.valkey.eviction_policy,
+            Object::CacheTier(cache) => cache.spec.valkey.as_ref()?.eviction_policy,
             other => panic!("{other:?}"),
         }
     }

@@ -20,10 +20,10 @@ use super::{
 
 /// Result of one step.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Step {
+pub struct Step<A = Action> {
     /// The formation to record. If it differs from the recorded one, there are no actions.
     pub formation: Option<Formation>,
-    pub actions: Vec<Action>,
+    pub actions: Vec<A>,
     /// The outdated pod that may be replaced now.
     pub restart: Option<String>,
     /// Whether the nodes beyond the recorded formation may be deleted now.

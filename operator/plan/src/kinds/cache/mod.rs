@@ -1,25 +1,36 @@
-//! CacheTier: a Valkey Cluster of `shards x (1 + replicasPerShard)` nodes. Each node is a
-//! StatefulSet with one pod. A proxy presents the cluster as one server.
+//! CacheTier: Valkey behind a proxy that presents it as one plain server. Each node is a StatefulSet
+//! with one pod.
+//!
+//! The two modes have the same objects and the same status, and a state machine each: [`machine`] for
+//! a Valkey Cluster of `shards x (1 + replicasPerShard)` nodes, and [`replicated`] for one primary with
+//! replicas. `external` has no nodes.
 
 pub mod action;
 mod build;
 pub mod cause;
 mod cluster_view;
 mod config;
+mod conflicts;
 mod eviction;
+mod external;
 mod failover;
 mod formation;
+mod helpers;
 pub mod machine;
 pub mod moves;
 pub mod placement;
+mod progress;
 pub(crate) mod protocol;
 mod proxy;
 pub mod reading;
+pub mod replicated;
 mod resizing;
+mod sentinels;
 pub mod shape;
 mod sizes;
 pub mod slots;
 mod status;
+mod tls;
 mod validate;
 mod verification;
 mod workloads;
@@ -38,28 +49,26 @@ pub use crate::kinds::tier::restarts::Restarts;
 
 use self::{
     build::CacheCredentials,
-    config::{ADMIN_USER, PORT},
+    progress::Progress,
     status::View,
-    validate::ValidatedCache,
+    tls::Certificate,
+    validate::{Hosting, ValidatedCache},
 };
-pub(crate) use self::{eviction::set_eviction_defaults, validate::NAME_CHARS_MAX};
+pub(crate) use self::{
+    conflicts::warning, eviction::set_eviction_defaults, validate::NAME_CHARS_MAX,
+};
 use crate::{
-    Invalid, Kind, ObjectName, Observed, Password, Reconcile, Report, Settings, Sources,
-    ValkeyNode, ValkeySource, ValkeyTask, Writes,
+    Invalid, Kind, ObjectName, Observed, Reconcile, Report, Settings, Sources, Writes,
     engine::{present_reason, soon},
-    kinds::tier::{self, restarts},
-    kube::diagnosis,
+    kinds::tier::restarts,
 };
-
-/// Label that the API server copies from a node to its pods (KEP-4742).
-const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
 
 /// Annotation on a CacheTier that asks for one failover. Its value is `<pod>@<epoch>`: the pod of a
 /// replica, and the epoch of its primary.
 pub const FAILOVER_ANNOTATION: &str = "orlop.dev/failover";
 
 impl Reconcile for CacheTier {
-    type Valid = ValidatedCache;
+    type Valid = Hosting;
 
     const FIELD_MANAGER: &'static str = "orlop-cachetier";
     const CHILDREN: &'static [Kind] = &[
@@ -71,125 +80,119 @@ impl Reconcile for CacheTier {
         Kind::StatefulSet,
     ];
 
-    fn validate(&self, settings: &Settings) -> Result<ValidatedCache, Invalid> {
+    fn validate(&self, settings: &Settings) -> Result<Hosting, Invalid> {
         validate::validate(self, settings)
     }
 
-    fn secrets(cache: &ValidatedCache) -> Vec<String> {
-        build::secrets(&cache.tier.name)
-    }
-
-    fn configuration(cache: &ValidatedCache, observed: &Observed) -> Vec<ObjectName> {
-        cache
-            .volumes
-            .claims(workloads::pods(cache, observed), observed)
-    }
-
-    fn sources(cache: &ValidatedCache, observed: &Observed) -> Sources {
-        Sources {
-            valkey: source(cache, observed),
-            ..Sources::default()
+    fn secrets(cache: &Hosting) -> Vec<String> {
+        match cache {
+            Hosting::Own(cache) => [
+                build::secrets(&cache.tier.name),
+                tls::secrets(cache.proxy.as_ref()),
+            ]
+            .concat(),
+            Hosting::External(cache) => external::secrets(cache),
         }
     }
 
+    fn configuration(cache: &Hosting, observed: &Observed) -> Vec<ObjectName> {
+        match cache {
+            Hosting::Own(cache) => cache
+                .volumes
+                .claims(workloads::pods(cache, observed), observed),
+            Hosting::External(_) => Vec::new(),
+        }
+    }
+
+    fn sources(cache: &Hosting, observed: &Observed) -> Sources {
+        let mut sources = Sources::default();
+        match cache {
+            Hosting::Own(cache) if cache.is_replicated() => {
+                sources.replicated = progress::replicated_source(cache, observed);
+                return sources;
+            }
+            Hosting::Own(cache) => sources.valkey = progress::source(cache, observed),
+            Hosting::External(_) => (),
+        }
+        sources.cache_proxies = proxy::source(observed);
+        sources
+    }
+
     fn plan(
-        cache: &ValidatedCache,
+        cache: &Hosting,
         recorded: Option<&CacheTierStatus>,
         observed: &Observed,
         now: Timestamp,
     ) -> Report<CacheTierStatus> {
-        let formation = cache.formation.as_ref();
-        let credentials = CacheCredentials::of(cache, observed);
-        let nodes = workloads::to_create(&cache.shape, formation, recorded, observed);
-        let cache = &build::keep_rendering(cache, &credentials, &nodes, observed);
-        let objects = build::objects(cache, &credentials, &nodes, observed);
-        let writes = |may_remove| {
-            let keep = workloads::to_keep(cache, may_remove, observed);
-            Writes::new(objects.clone(), keep, recorded, observed)
-        };
-        let without_removals = writes(false);
-        let shape = Shape {
-            restarts: restarts::of(&without_removals, observed),
-            ..cache.shape.clone()
-        };
-
-        let snapshot = observed.snapshots.valkey.as_ref();
-        let reading = snapshot.and_then(|snapshot| snapshot.recent(now));
-        let step = reading.map(|reading| step(&shape, reading, formation));
-        let step = step.as_ref();
-        let has_more_nodes = observed.stateful_sets().count() > nodes.len();
-        let may_remove = has_more_nodes && step.is_some_and(|step| step.may_remove);
-        let mut writes = if may_remove {
-            writes(true)
-        } else {
-            without_removals
-        };
-        let restart = step.and_then(|step| step.restart.as_deref());
-        restarts::delay(&mut writes, restart, observed);
-        // A refused write stops the commands of its pass, and an expansion may be refused for ever.
-        if step.is_none_or(|step| step.actions.is_empty()) {
-            writes
-                .list
-                .extend(cache.volumes.writes(&cache.tier, observed));
-        }
-
-        let view = View {
-            cache,
-            observed,
-            is_pending: !writes.list.is_empty() || has_more_nodes,
-            has_outdated_pods: !shape.restarts.outdated.is_empty(),
-            step: reading.zip(step),
-            now,
-        };
-        let readiness = view.readiness(recorded);
-        let reason = present_reason(readiness.as_ref(), recorded);
-        Report {
-            actions: actions(cache, &shape, observed, step),
-            wake_at: reason
-                .filter(|reason| *reason != Reason::Available)
-                .map(|_| soon(now)),
-            ..Report::new(view.status(recorded), readiness, writes)
+        match cache {
+            Hosting::Own(cache) => plan(cache, recorded, observed, now),
+            Hosting::External(cache) => external::plan(cache, recorded, observed, now),
         }
     }
 }
 
-fn actions(
+fn plan(
     cache: &ValidatedCache,
-    shape: &Shape,
+    recorded: Option<&CacheTierStatus>,
     observed: &Observed,
-    step: Option<&Step>,
-) -> Vec<crate::Action> {
-    let (Some(step), Some(source)) = (step, source(cache, observed)) else {
-        return Vec::new();
-    };
-    let task = |action: &Action| {
-        crate::Action::Valkey(Box::new(ValkeyTask {
-            source: source.clone(),
-            shape: shape.clone(),
-            formation: step.formation.clone(),
-            action: action.clone(),
-        }))
-    };
-    step.actions.iter().map(task).collect()
-}
-
-/// `None` until the credentials are stored: before that, each pass generates others.
-fn source(cache: &ValidatedCache, observed: &Observed) -> Option<ValkeySource> {
-    observed.get(Kind::Secret, &cache.tier.object_name("auth"))?;
+    now: Timestamp,
+) -> Report<CacheTierStatus> {
     let credentials = CacheCredentials::of(cache, observed);
-    let nodes = workloads::pods(cache, observed).into_iter().map(|name| {
-        let pod = observed.pod(&name);
-        ValkeyNode {
-            address: pod.and_then(diagnosis::address),
-            zone: pod.and_then(|pod| pod.metadata.labels.as_ref()?.get(ZONE_LABEL).cloned()),
-            name,
-        }
-    });
-    Some(ValkeySource {
-        nodes: nodes.collect(),
-        port: PORT,
-        has_move_log: tier::Rendering::of_tier(observed) != Some(tier::Rendering::V1),
-        user: ADMIN_USER.to_owned(),
-        password: Password::new(credentials.admin_password().to_owned()),
-    })
+    let certificate = Certificate::of(cache.proxy.as_ref(), observed, now);
+    let nodes = workloads::to_create(&cache.shape, cache.formation.as_ref(), recorded, observed);
+    let cache = &build::keep_rendering(cache, &credentials, &nodes, observed);
+    let objects = build::objects(cache, (&credentials, &certificate), &nodes, observed);
+    let writes = |may_remove| {
+        let keep = workloads::to_keep(cache, may_remove, observed);
+        Writes::new(objects.clone(), keep, recorded, observed)
+    };
+    let without_removals = writes(false);
+    let stopping = observed
+        .pods
+        .iter()
+        .filter(|it| it.metadata.deletion_timestamp.is_some());
+    let stopping = stopping.filter_map(|pod| pod.metadata.name.clone());
+    let shape = Shape {
+        restarts: restarts::of(&without_removals, observed),
+        stopping: stopping.collect(),
+        ..cache.shape.clone()
+    };
+
+    let progress = Progress::of(cache, &shape, observed, now);
+    let step = progress.as_ref().map(|progress| &progress.step);
+    let has_more_nodes = observed.stateful_sets().count() > nodes.len();
+    let may_remove = has_more_nodes && step.is_some_and(|step| step.may_remove);
+    let mut writes = if may_remove {
+        writes(true)
+    } else {
+        without_removals
+    };
+    let restart = step.and_then(|step| step.restart.as_deref());
+    restarts::delay(&mut writes, restart, observed);
+    // A refused write stops the commands of its pass, and an expansion may be refused for ever.
+    if step.is_none_or(|step| step.actions.is_empty()) {
+        writes
+            .list
+            .extend(cache.volumes.writes(&cache.tier, observed));
+    }
+
+    let view = View {
+        cache,
+        certificate: &certificate,
+        observed,
+        is_pending: !writes.list.is_empty() || has_more_nodes,
+        has_outdated_pods: !shape.restarts.outdated.is_empty(),
+        progress: progress.as_ref(),
+        conflicts: conflicts::of(recorded, observed, now),
+        now,
+    };
+    let readiness = view.readiness(recorded);
+    let reason = present_reason(readiness.as_ref(), recorded);
+    Report {
+        actions: step.map(|step| step.actions.clone()).unwrap_or_default(),
+        wake_at: reason
+            .filter(|reason| *reason != Reason::Available)
+            .map(|_| soon(now)),
+        ..Report::new(view.status(recorded), readiness, writes)
+    }
 }

@@ -76,19 +76,6 @@ impl Moves {
     }
 }
 
-impl OpenSlot {
-    /// Reads `[slot->-target]` or `[slot-<-source]` in the line of the node `myself`.
-    pub(super) fn parse(word: &str, myself: &NodeId) -> Option<Self> {
-        let inner = word.strip_prefix('[')?.strip_suffix(']')?;
-        let (slot, target) = match inner.split_once("->-") {
-            Some((slot, target)) => (slot, NodeId::parse(target)?),
-            None => (inner.split_once("-<-")?.0, myself.clone()),
-        };
-        let slot = SlotRange::parse(slot)?;
-        Some(Self { slot, target })
-    }
-}
-
 fn text<'a>(entry: &'a MoveEntry, field: &str) -> &'a str {
     entry.get(field).map_or("", String::as_str)
 }

@@ -1,11 +1,16 @@
 //! How the operator polls a cache and sends commands to it.
 
-use std::net::IpAddr;
+use std::{
+    collections::BTreeSet,
+    net::{IpAddr, SocketAddr},
+};
 
-use super::{Action, CacheReading, Formation, Shape};
+use orlop_contract::cache::Conflict;
+
+use super::{Action, CacheReading, Formation, Shape, replicated};
 use crate::{Password, Source};
 
-/// All nodes of one cache.
+/// All nodes of a cache with shards.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ValkeySource {
     pub nodes: Vec<ValkeyNode>,
@@ -39,4 +44,35 @@ pub struct ValkeyTask {
     pub shape: Shape,
     pub formation: Option<Formation>,
     pub action: Action,
+}
+
+/// All nodes and Sentinels of a cache without shards.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct ReplicatedSource {
+    pub nodes: ValkeySource,
+    pub sentinels: ValkeySource,
+    /// User and password with which a Sentinel connects to the nodes.
+    pub watcher: (String, Password),
+}
+
+impl Source for ReplicatedSource {
+    type Reading = replicated::Reading;
+}
+
+/// As [`ValkeyTask`], for a cache without shards.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ReplicatedTask {
+    pub source: ReplicatedSource,
+    pub shape: Shape,
+    pub formation: Option<Formation>,
+    pub action: replicated::Action,
+}
+
+/// Addresses of the health ports of a cache's proxies.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct CacheProxiesSource(pub BTreeSet<SocketAddr>);
+
+impl Source for CacheProxiesSource {
+    /// The recent conflicts of all proxies that answer.
+    type Reading = BTreeSet<Conflict>;
 }

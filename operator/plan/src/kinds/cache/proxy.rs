@@ -1,34 +1,34 @@
-//! The proxy of a cache: `orlop-cache`, which presents the cluster as one plain server.
+//! The proxy of a cache: `orlop-cache`, which presents the nodes as one plain server.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use k8s_openapi::{
-    api::{
-        apps::v1::{Deployment, DeploymentSpec},
-        core::v1::{
-            Container, ContainerPort, Pod, PodSpec, PodTemplateSpec, SecretVolumeSource,
-            SecurityContext, Volume, VolumeMount,
-        },
-        policy::v1::PodDisruptionBudget,
+    api::core::v1::{
+        Container, ContainerPort, PodSpec, PodTemplateSpec, SecretVolumeSource, Volume, VolumeMount,
     },
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
 use orlop_contract::{HEALTH_PORT, cache as contract, worker::Millis};
 use orlop_crds::{
-    BindingReference, CacheTier, Quantity, Reason,
-    cache_tier::{CacheProxy, TierClass},
-    pod::{Amounts, Resources},
+    BindingReference, CacheTier, Quantity,
+    cache_tier::{CacheMode, CacheProxy, Plaintext, TierClass},
+    pod::{Amounts, PodOptions, Resources},
 };
 use serde_json::json;
 
-use super::{build::label_selector_of, validate::ValidatedCache};
+use super::{
+    config::SENTINEL_PORT,
+    helpers, sentinels,
+    tls::{self, Certificate},
+};
 use crate::{
-    Invalid, Object, Observed, Settings,
+    CacheProxiesSource, Invalid, Object, Observed, Settings,
     engine::{
         diff::fingerprint,
         validation::{bounded, image},
     },
+    kinds::tier::Tier,
     kube::{
         diagnosis::{self, Cause},
         labels, pods,
@@ -41,6 +41,7 @@ pub(super) const PORT_NAME: &str = "proxy";
 const HEALTH_PORT_NAME: &str = "health";
 const ROLE: &str = "proxy";
 const BINDING_PATH: &str = "/etc/orlop/binding";
+const TLS_PATH: &str = "/etc/orlop/tls";
 
 const MIB: u64 = 1 << 20;
 /// Memory of a proxy with a few hundred clients.
@@ -59,6 +60,12 @@ const WARMING_READS_PER_SECOND: u32 = 2_000;
 /// A validated proxy with at least one pod.
 #[derive(Clone, Debug)]
 pub(super) struct Proxy {
+    pub(super) tier: Tier,
+    /// DNS name of the Service for clients.
+    pub(super) host: String,
+    /// The user's Secret with the certificate.
+    pub(super) tls_secret: Option<String>,
+    pods: PodOptions,
     pub(super) replicas: i32,
     image: String,
     resources: Resources,
@@ -69,14 +76,7 @@ pub(super) struct Proxy {
 /// Labels that select the pods of the proxy of the CacheTier `name`.
 #[must_use]
 pub fn proxy_selector(name: &str) -> BTreeMap<String, String> {
-    let selector = [
-        (labels::OWNER_KIND, "CacheTier"),
-        (labels::OWNER_NAME, name),
-        (labels::ROLE, ROLE),
-    ];
-    selector
-        .map(|(key, value)| (key.to_owned(), value.to_owned()))
-        .into()
+    helpers::selector(name, ROLE)
 }
 
 /// Whether the cache has the settings of a proxy, by its spec or by default. An upgrade of the
@@ -84,11 +84,16 @@ pub fn proxy_selector(name: &str) -> BTreeMap<String, String> {
 pub(super) fn applies(object: &CacheTier, settings: &Settings) -> bool {
     let recorded = object.status.as_ref().and_then(|it| it.effective.as_ref());
     let is_older = recorded.is_some_and(|effective| effective.proxy_replicas.is_none());
-    object.spec.proxy.is_some() || !is_older && !settings.images.cache.is_empty()
+    let is_default = object.spec.valkey.is_some() && !settings.images.cache.is_empty();
+    object.spec.proxy.is_some() || !is_older && is_default
 }
 
 /// `None` if the proxy has no pods.
-pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Option<Proxy>, Invalid> {
+pub(super) fn validate(
+    object: &CacheTier,
+    tier: &Tier,
+    settings: &Settings,
+) -> Result<Option<Proxy>, Invalid> {
     let declared = object.spec.proxy.clone().unwrap_or_default();
     let replicas: u16 = bounded("spec.proxy.replicas", declared.replicas(), 0..=16)?;
     if replicas == 0 || !applies(object, settings) {
@@ -96,8 +101,21 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Option
     }
     let near_cache = near_cache(&declared, &object.spec.classes)?;
     let near_bytes = near_cache.as_ref().map_or(0, |it| it.max_bytes as u64);
+    let host = |service: &str| tier.host(service, &settings.cluster_domain);
+    let is_replicated = object
+        .spec
+        .valkey
+        .iter()
+        .any(|it| it.mode() == CacheMode::Replicated);
+    let sentinels =
+        is_replicated.then(|| format!("{}:{SENTINEL_PORT}", host(&sentinels::name(tier))));
     let config = contract::CacheConfig {
         binding_path: BINDING_PATH.to_owned(),
+        sentinels: Vec::from_iter(sentinels),
+        tls: declared.tls.as_ref().map(|tls| contract::Tls {
+            path: TLS_PATH.to_owned(),
+            allows_plaintext: tls.plaintext == Some(Plaintext::Allow),
+        }),
         near_cache,
         limits: contract::Limits::default(),
         timeouts: contract::Timeouts::default(),
@@ -105,6 +123,10 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Option
     let config = serde_json::to_string(&config)
         .map_err(|error| Invalid::new("spec.proxy", error.to_string()))?;
     Ok(Some(Proxy {
+        tier: tier.clone(),
+        host: host(&tier.name),
+        tls_secret: declared.tls.map(|tls| tls.secret_name),
+        pods: object.spec.pods.clone(),
         replicas: replicas.into(),
         image: image(
             "spec.proxy.image",
@@ -178,61 +200,59 @@ fn default_resources(near_bytes: u64) -> Resources {
     }
 }
 
-/// The objects of the proxy. Its pods restart when `password` changes.
-pub(super) fn objects(cache: &ValidatedCache, password: &str) -> Vec<Object> {
-    let Some(proxy) = &cache.proxy else {
-        return Vec::new();
-    };
-    let selector = proxy_selector(&cache.tier.name);
-    let mut pod_labels = cache.tier.labels();
-    pod_labels.extend(selector.clone());
+/// The objects of the proxy. Its pods restart when the certificate or `access` changes, which stands for
+/// the credentials in the binding.
+pub(super) fn objects(proxy: &Proxy, access: &str, certificate: &Certificate) -> Vec<Object> {
+    let mut pod_labels = proxy.tier.labels();
+    pod_labels.extend(proxy_selector(&proxy.tier.name));
+    let read_at_start = format!("{access}{}", certificate.chain());
     let annotations = [
         (labels::CACHE_CONFIG.to_owned(), proxy.config.clone()),
-        (labels::CONFIG.to_owned(), fingerprint(&json!(password))),
+        (
+            labels::CONFIG.to_owned(),
+            fingerprint(&json!(read_at_start)),
+        ),
     ];
-    let deployment = Deployment {
-        metadata: cache.tier.metadata(name(cache)),
-        spec: Some(DeploymentSpec {
-            replicas: Some(proxy.replicas),
-            revision_history_limit: Some(2),
-            selector: label_selector_of(selector.clone()),
-            strategy: Some(pods::surge_one()),
-            template: PodTemplateSpec {
-                spec: Some(pod(cache, proxy, &pod_labels)),
-                metadata: Some(ObjectMeta {
-                    labels: Some(pod_labels),
-                    annotations: Some(annotations.into()),
-                    ..ObjectMeta::default()
-                }),
-            },
-            ..DeploymentSpec::default()
+    let template = PodTemplateSpec {
+        spec: Some(pod(proxy, &pod_labels)),
+        metadata: Some(ObjectMeta {
+            labels: Some(pod_labels),
+            annotations: Some(annotations.into()),
+            ..ObjectMeta::default()
         }),
-        ..Deployment::default()
     };
-    let budget = (proxy.replicas > 1).then(|| PodDisruptionBudget {
-        // A service can have the name of the Deployment, and its budget has the service's name.
-        metadata: cache.tier.metadata(format!("{}.{ROLE}", cache.tier.name)),
-        spec: Some(pods::one_by_one(label_selector_of(selector))),
-        ..PodDisruptionBudget::default()
-    });
-    let objects = std::iter::once(deployment.into());
+    let deployment = helpers::deployment(&proxy.tier, (ROLE, proxy.replicas), template);
+    let budget = (proxy.replicas > 1).then(|| helpers::budget(&proxy.tier, ROLE));
+    let objects = certificate
+        .copy(&proxy.tier)
+        .into_iter()
+        .chain([deployment.into()]);
     objects.chain(budget.map(Object::from)).collect()
 }
 
-fn name(cache: &ValidatedCache) -> String {
-    cache.tier.object_name(ROLE)
+pub(super) fn name(proxy: &Proxy) -> String {
+    proxy.tier.object_name(ROLE)
 }
 
-fn pod(cache: &ValidatedCache, proxy: &Proxy, pod_labels: &BTreeMap<String, String>) -> PodSpec {
+fn pod(proxy: &Proxy, pod_labels: &BTreeMap<String, String>) -> PodSpec {
     let (directory, file) = pods::split_path(contract::CONFIG_PATH);
-    let binding = Volume {
-        name: "binding".to_owned(),
+    let secret = |name: &str, secret: String| Volume {
+        name: name.to_owned(),
         secret: Some(SecretVolumeSource {
-            secret_name: Some(BindingReference::of(&cache.tier.name).name),
+            secret_name: Some(secret),
             ..SecretVolumeSource::default()
         }),
         ..Volume::default()
     };
+    let mut mounts = vec![("config", directory), ("binding", BINDING_PATH)];
+    let mut volumes = vec![
+        pods::annotation_volume("config", labels::CACHE_CONFIG, file),
+        secret("binding", BindingReference::of(&proxy.tier.name).name),
+    ];
+    if proxy.tls_secret.is_some() {
+        mounts.push(("tls", TLS_PATH));
+        volumes.push(secret("tls", tls::copy_name(&proxy.tier)));
+    }
     let mount = |(name, path): (&str, &str)| VolumeMount {
         name: name.to_owned(),
         mount_path: path.to_owned(),
@@ -255,19 +275,9 @@ fn pod(cache: &ValidatedCache, proxy: &Proxy, pod_labels: &BTreeMap<String, Stri
                 .into(),
         ),
         resources: pods::resources(&proxy.resources),
-        readiness_probe: Some(pods::http_probe("/readyz", HEALTH_PORT_NAME, 2, 2)),
-        liveness_probe: Some(pods::http_probe("/healthz", HEALTH_PORT_NAME, 10, 6)),
         lifecycle: Some(pods::drain_pause()),
-        security_context: Some(SecurityContext {
-            read_only_root_filesystem: Some(true),
-            ..pods::restricted_container()
-        }),
-        volume_mounts: Some(
-            [("config", directory), ("binding", BINDING_PATH)]
-                .map(mount)
-                .into(),
-        ),
-        ..pods::container()
+        volume_mounts: Some(mounts.into_iter().map(mount).collect()),
+        ..pods::runtime_container(HEALTH_PORT_NAME, "config", contract::CONFIG_PATH)
     };
     PodSpec {
         containers: vec![container],
@@ -275,62 +285,42 @@ fn pod(cache: &ValidatedCache, proxy: &Proxy, pod_labels: &BTreeMap<String, Stri
         automount_service_account_token: Some(false),
         security_context: Some(pods::restricted_pod()),
         termination_grace_period_seconds: Some(pods::DRAIN_PAUSE_SECS + STOP_SECS),
-        topology_spread_constraints: Some(pods::spread(&proxy_selector(&cache.tier.name))),
-        volumes: Some(vec![
-            pods::annotation_volume("config", labels::CACHE_CONFIG, file),
-            binding,
-        ]),
-        ..pods::options(&cache.pods)
+        topology_spread_constraints: Some(pods::spread(&proxy_selector(&proxy.tier.name))),
+        volumes: Some(volumes),
+        ..pods::options(&proxy.pods)
     }
 }
 
 /// Whether the Service of the cache leads to the proxy. An existing Service changes when the first
 /// pod of the proxy is ready.
-pub(super) fn serves(cache: &ValidatedCache, observed: &Observed) -> bool {
-    let Some(service) = observed.service(&cache.tier.name) else {
-        return cache.proxy.is_some();
+pub(super) fn serves(proxy: &Proxy, observed: &Observed) -> bool {
+    let Some(service) = observed.service(&proxy.tier.name) else {
+        return true;
     };
     let selector = service
         .spec
         .as_ref()
         .and_then(|spec| spec.selector.as_ref());
     let is_switched = selector.is_some_and(|selector| selector.contains_key(labels::ROLE));
-    let is_ready = |pod: &Pod| is_proxy(pod) && diagnosis::is_ready(pod);
-    cache.proxy.is_some() && (is_switched || observed.pods.iter().any(is_ready))
+    is_switched || helpers::pods(ROLE, observed).any(diagnosis::is_ready)
 }
 
-pub(super) fn is_proxy(pod: &Pod) -> bool {
-    let of_pod = pod.metadata.labels.as_ref();
-    of_pod.is_some_and(|it| it.contains_key(labels::ROLE))
+/// Whether all pods run with the present configuration.
+pub(super) fn is_rolled_out(proxy: &Proxy, observed: &Observed) -> bool {
+    let deployment = observed.deployment(&name(proxy));
+    let template = deployment.and_then(|it| it.spec.as_ref()?.template.metadata.as_ref());
+    let config = template.and_then(|it| it.annotations.as_ref()?.get(labels::CACHE_CONFIG));
+    config == Some(&proxy.config) && helpers::is_complete(deployment, proxy.replicas)
 }
 
-/// Why the proxy is not complete. `None` if it is, or if the cache has none.
-pub(super) fn cause(cache: &ValidatedCache, observed: &Observed, now: Timestamp) -> Option<Cause> {
-    let wanted = Some(cache.proxy.as_ref()?.replicas);
-    let deployment = observed.deployment(&name(cache));
-    let is_complete = deployment.is_some_and(|deployment| {
-        deployment.status.as_ref().is_some_and(|status| {
-            status.observed_generation >= deployment.metadata.generation
-                && [
-                    status.replicas,
-                    status.updated_replicas,
-                    status.ready_replicas,
-                ] == [wanted; 3]
-        })
-    });
-    if is_complete {
-        return None;
-    }
-    let pods: Vec<_> = observed.pods.iter().filter(|pod| is_proxy(pod)).collect();
-    let cause = diagnosis::diagnose(deployment, &pods, observed, now);
-    Some(cause.map_or_else(
-        || Cause {
-            reason: Reason::Progressing,
-            message: "pods of the proxy are starting".to_owned(),
-        },
-        |Cause { reason, message }| Cause {
-            reason,
-            message: format!("the proxy: {message}"),
-        },
-    ))
+/// Why the proxy is not complete. `None` if it is.
+pub(super) fn cause(proxy: &Proxy, observed: &Observed, now: Timestamp) -> Option<Cause> {
+    helpers::cause(&proxy.tier, (ROLE, proxy.replicas), observed, now)
+}
+
+/// The pods that are asked for their conflicts.
+pub(super) fn source(observed: &Observed) -> Option<CacheProxiesSource> {
+    let addresses = helpers::pods(ROLE, observed).filter_map(diagnosis::address);
+    let addresses: BTreeSet<_> = addresses.map(|ip| (ip, HEALTH_PORT).into()).collect();
+    (!addresses.is_empty()).then_some(CacheProxiesSource(addresses))
 }

@@ -9,6 +9,7 @@ use std::{
     net::IpAddr,
 };
 
+use orlop_contract::cache::cluster_nodes::{self, Line};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -24,16 +25,16 @@ pub struct CacheReading {
 
 /// State of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Node {
+pub struct Node<View = NodeView> {
     /// Address of the pod. `None` while it has none.
     pub address: Option<IpAddr>,
     pub zone: Option<String>,
-    pub state: State,
+    pub state: State<View>,
 }
 
 /// Answer of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum State {
+pub enum State<View = NodeView> {
     /// There is no pod, or it has no address.
     Absent,
     /// No connection, no answer in time, or an answer that cannot be parsed. The text says which.
@@ -42,7 +43,9 @@ pub enum State {
     Refused,
     /// The node loads its data from the volume.
     Loading,
-    Up(Box<NodeView>),
+    /// The node has been running one script for seconds, and executes nothing else.
+    Busy,
+    Up(Box<View>),
 }
 
 /// The cluster as one node reports it.
@@ -64,7 +67,7 @@ pub struct NodeView {
     pub replication: Replication,
     pub moves: Moves,
     /// Share of `maxmemory` that the data of a primary fills, in steps of 2 %. `None` for a node
-    /// that evicts keys.
+    /// that can evict its keys.
     pub fill_percent: Option<u32>,
 }
 
@@ -154,16 +157,13 @@ pub enum Flag {
 }
 
 impl Flag {
-    fn parse(text: &str) -> Option<Self> {
-        match text {
-            "myself" => Some(Self::Myself),
-            "fail?" => Some(Self::Suspected),
-            "fail" => Some(Self::Failed),
-            "handshake" => Some(Self::Handshake),
-            "noaddr" => Some(Self::NoAddress),
-            _ => None,
-        }
-    }
+    const NAMES: [(&str, Self); 5] = [
+        ("myself", Self::Myself),
+        ("fail?", Self::Suspected),
+        ("fail", Self::Failed),
+        ("handshake", Self::Handshake),
+        ("noaddr", Self::NoAddress),
+    ];
 }
 
 /// An answer that cannot be parsed.
@@ -187,24 +187,22 @@ const REPLICA_VALID_SECS: i64 = 65;
 
 impl NodeView {
     /// Parses the answers to `CLUSTER NODES`, `CLUSTER INFO`, `INFO server memory persistence
-    /// replication` and `DBSIZE`.
+    /// replication keyspace` and `DBSIZE`.
     pub fn parse(
         cluster_nodes: &str,
         cluster_info: &str,
         info: &str,
         keys: u64,
     ) -> Result<Self, ParseError> {
-        let mut members = BTreeMap::new();
-        for line in cluster_nodes.lines().filter(|line| !line.is_empty()) {
-            let quoted = || ParseError::Line(line.chars().take(QUOTED_CHARS_MAX).collect());
-            let (id, member) = member(line).ok_or_else(quoted)?;
-            members.insert(id, member);
-        }
-        let id = members
+        let quoted = |text: &str| ParseError::Line(text.chars().take(QUOTED_CHARS_MAX).collect());
+        let lines = cluster_nodes::parse(cluster_nodes).map_err(quoted)?;
+        let members = lines
             .iter()
-            .find(|(_, member)| member.is(Flag::Myself))
-            .map(|(id, _)| id.clone())
-            .ok_or(ParseError::NoMyself)?;
+            .map(|it| member(it).ok_or_else(|| quoted(it.id)));
+        let members: BTreeMap<_, _> = members.collect::<Result<_, _>>()?;
+        let own = lines.iter().find(|line| line.has("myself"));
+        let id = own.and_then(|line| NodeId::parse(line.id));
+        let (own, id) = own.zip(id).ok_or(ParseError::NoMyself)?;
         // In Valkey, `redis_version` is the version of Redis that it is compatible with.
         let version = field(info, "valkey_version")
             .or_else(|| field(info, "redis_version"))
@@ -224,15 +222,13 @@ impl NodeView {
         } else {
             0
         };
-        let own_line = cluster_nodes
-            .lines()
-            .find(|line| line.starts_with(id.as_str()));
-        let words = own_line.unwrap_or_default().split(' ');
+        let open = own.open_slots.iter().filter_map(|(slot, target)| {
+            let (slot, target) = (SlotRange::new(*slot, *slot)?, NodeId::parse(target)?);
+            Some(OpenSlot { slot, target })
+        });
         Ok(Self {
             moves: Moves {
-                open: words
-                    .filter_map(|word| OpenSlot::parse(word, &id))
-                    .collect(),
+                open: open.collect(),
                 ..Moves::default()
             },
             fill_percent: fill_percent(info).filter(|_| replication == Replication::Primary),
@@ -267,64 +263,86 @@ impl NodeView {
 }
 
 fn fill_percent(info: &str) -> Option<u32> {
-    field(info, "maxmemory_policy").filter(|policy| *policy == "noeviction")?;
-    let used: u64 = number(info, "used_memory_dataset")?;
+    let policy = field(info, "maxmemory_policy")?;
+    let (keys, expiring) = keys(info);
+    // The `volatile` policies evict only keys with an expiry. The sizes of the others are unknown, so
+    // all keys count unless nearly all can be evicted.
+    let lasting = keys.saturating_sub(expiring);
+    if policy.starts_with("allkeys") || policy.starts_with("volatile") && lasting <= keys / 100 {
+        return None;
+    }
+    // `used_memory_dataset` lacks the tables of the keys, which are most of the memory of small ones.
+    let beside = [
+        "used_memory_startup",
+        "mem_total_replication_buffers",
+        "mem_aof_buffer",
+        "mem_clients_normal",
+    ];
+    let beside: u64 = beside
+        .iter()
+        .filter_map(|name| number::<u64>(info, name))
+        .sum();
+    let used = number::<u64>(info, "used_memory")?.saturating_sub(beside);
     let steps = used
         .saturating_mul(50)
         .checked_div(number(info, "maxmemory")?)?;
     u32::try_from(steps.saturating_mul(2)).ok()
 }
 
-fn replica(info: &str, keys: u64) -> Replication {
-    let link_up = field(info, "master_link_status") == Some("up");
+/// Number of keys in all databases, and that of the keys with an expiry.
+pub(super) fn keys(info: &str) -> (u64, u64) {
+    let databases = info.lines().filter(|line| line.starts_with("db"));
+    let counts = databases.flat_map(|line| line.split([':', ',']));
+    let sum = |name: &str| {
+        let named = counts
+            .clone()
+            .filter_map(|it| it.strip_prefix(name)?.parse::<u64>().ok());
+        named.fold(0, u64::saturating_add)
+    };
+    (sum("keys="), sum("expires="))
+}
+
+/// Whether a replica without a connection has not received a write for too long, or never.
+pub(super) fn is_outdated(info: &str) -> bool {
     // -1: not connected since the start of the process.
     let down_secs: Option<i64> = number(info, "master_link_down_since_seconds");
-    let is_outdated = down_secs.is_some_and(|secs| !(0..=REPLICA_VALID_SECS).contains(&secs));
+    down_secs.is_some_and(|secs| !(0..=REPLICA_VALID_SECS).contains(&secs))
+}
+
+fn replica(info: &str, keys: u64) -> Replication {
+    let link_up = field(info, "master_link_status") == Some("up");
     Replication::Replica {
         link_up,
-        outdated_keys: (!link_up && is_outdated).then_some(keys),
+        outdated_keys: (!link_up && is_outdated(info)).then_some(keys),
     }
 }
 
-/// `<id> <ip:port@cport[,...]> <flags> <primary> <ping> <pong> <epoch> <link> <slot> ...`
-fn member(line: &str) -> Option<(NodeId, Member)> {
-    let mut words = line.split(' ');
-    let id = NodeId::parse(words.next()?)?;
-    let (ip, _) = words.next()?.split_once('@')?.0.rsplit_once(':')?;
-    let flags: BTreeSet<_> = words.next()?.split(',').filter_map(Flag::parse).collect();
-    let primary = match words.next()? {
-        "-" => None,
-        id => Some(NodeId::parse(id)?),
-    };
-    let (_ping, _pong) = (words.next()?, words.next()?);
-    let epoch = words.next()?.parse().ok()?;
-    let connected = words.next()? == "connected";
-    let slots = words
-        // `[slot->-id]`: a slot that is being moved. It belongs to its source until the end.
-        .filter(|word| !word.is_empty() && !word.starts_with('['))
-        .map(SlotRange::parse)
-        .collect::<Option<Slots>>()?;
+fn member(line: &Line<'_>) -> Option<(NodeId, Member)> {
+    let flags = Flag::NAMES.into_iter().filter(|(name, _)| line.has(name));
+    let slots = line
+        .slots
+        .iter()
+        .map(|it| SlotRange::new(*it.start(), *it.end()));
     let member = Member {
-        address: if flags.contains(&Flag::NoAddress) {
-            None
-        } else {
-            ip.parse().ok()
+        address: line.address.map(|address| address.ip()),
+        flags: flags.map(|(_, flag)| flag).collect(),
+        primary: match line.primary {
+            Some(id) => Some(NodeId::parse(id)?),
+            None => None,
         },
-        flags,
-        primary,
-        epoch,
-        connected,
-        slots,
+        epoch: line.epoch,
+        connected: line.is_connected,
+        slots: slots.collect::<Option<_>>()?,
     };
-    Some((id, member))
+    Some((NodeId::parse(line.id)?, member))
 }
 
-fn number<T: std::str::FromStr>(text: &str, name: &str) -> Option<T> {
+pub(super) fn number<T: std::str::FromStr>(text: &str, name: &str) -> Option<T> {
     field(text, name)?.parse().ok()
 }
 
 /// Value of the line `name:value`.
-fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+pub(super) fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     text.lines()
         .find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))
         .map(str::trim_end)
@@ -406,6 +424,20 @@ a24df5ef0d3a2e7f1b5f5b6dbd0bc7ba4d5d0a3c 2001:db8::7:6379@16379 handshake - 0 0 
             let view = NodeView::parse(NODES, CLUSTER_INFO, &info, 0).unwrap();
             assert_eq!(view.writes_fail, writes_fail);
         }
+    }
+
+    #[test]
+    fn the_fill_counts_the_tables_of_keys_and_the_keys_that_cannot_be_evicted() {
+        let fill = |policy: &str, expiring: u32| {
+            fill_percent(&format!(
+                "used_memory:800\r\nused_memory_startup:40\r\nused_memory_dataset:210\r\nmaxmemory:1000\r\n\
+                 maxmemory_policy:{policy}\r\ndb0:keys=1000,expires={expiring},avg_ttl=0\r\n"
+            ))
+        };
+        assert_eq!(fill("noeviction", 1000), Some(76));
+        assert_eq!(fill("volatile-lru", 0), Some(76));
+        assert_eq!(fill("volatile-lru", 995), None);
+        assert_eq!(fill("allkeys-lru", 0), None);
     }
 
     #[test]

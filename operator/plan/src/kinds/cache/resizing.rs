@@ -19,8 +19,8 @@ use super::{
 /// Most slots of one move: an eighth of the cache. A failed move repeats little work then.
 const MOVE_SLOTS_MAX: u32 = 2_048;
 
-/// Share of `memory` that the keys may fill after shards are removed. The rest is for the tables of
-/// the keys, for buffers, and for an uneven distribution.
+/// Share of `memory` that the keys may fill after shards are removed. The rest is for buffers, and
+/// for an uneven distribution.
 const FILL_PERCENT_MAX: u32 = 80;
 
 /// The size that includes the wanted nodes, and all nodes with slots. A node that has left the
@@ -158,8 +158,8 @@ fn transfer(slots: SlotRange, target: &LiveNode<'_>) -> Transfer {
     }
 }
 
-/// Refuses to remove shards if their keys do not fit into the others. A cache with an eviction
-/// policy removes keys instead.
+/// Refuses to remove shards if their keys do not fit into the others. A cache that can evict its
+/// keys removes some instead.
 fn check_memory(cluster: &ClusterView<'_>) -> Result<(), CacheCause> {
     let shards = cluster.shape.size.shards;
     let owners = || cluster.live.iter().filter(|node| node.has_slots());

@@ -1,6 +1,6 @@
 //! Desired shape of a cache, and the decisions of its formation.
 
-use std::fmt;
+use std::{collections::BTreeSet, fmt};
 
 use super::Restarts;
 
@@ -17,6 +17,8 @@ pub struct Shape {
     /// The replica to which the user wants its primary to hand over.
     pub failover: Option<Promotion>,
     pub restarts: Restarts,
+    /// Pods that are being deleted, for example by the drain of a Kubernetes node.
+    pub stopping: BTreeSet<String>,
 }
 
 /// Number of nodes.

@@ -133,6 +133,7 @@ mod tests {
 
     fn recorded(storage: &str) -> EffectiveCache {
         EffectiveCache {
+            mode: None,
             image: "valkey:9".to_owned(),
             shards: 3,
             replicas_per_shard: 1,

@@ -2,10 +2,8 @@
 
 use std::fmt;
 
+pub use orlop_contract::cache::cluster_nodes::SLOTS;
 use serde::{Deserialize, Serialize};
-
-/// Number of hash slots. The cluster protocol defines it.
-pub const SLOTS: u16 = 16_384;
 
 /// A range of slots, first and last included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

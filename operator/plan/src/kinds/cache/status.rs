@@ -2,19 +2,21 @@
 
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
+use orlop_contract::cache::Conflict;
 use orlop_crds::{
     BindingReference, CacheTierStatus, CommonStatus as _, ConditionType, Reason, RootCause,
-    cache_tier::{CacheFormation, CacheNode, CacheRole, EffectiveCache, FormationPhase},
+    cache_tier::{CacheFormation, CacheNode, EffectiveCache, FormationPhase},
 };
 
 use super::{
     build,
     config::PORT,
-    machine::Step,
-    proxy,
-    reading::{CacheReading, Replication, State},
+    conflicts,
+    progress::{self, NodeState, Progress},
+    proxy, sentinels,
     shape::{Formation, Size},
     sizes,
+    tls::Certificate,
     validate::ValidatedCache,
 };
 use crate::{
@@ -30,8 +32,9 @@ pub(super) struct View<'a> {
     pub(super) is_pending: bool,
     /// Whether pods wait for their restart.
     pub(super) has_outdated_pods: bool,
-    /// Recent answers of the nodes, and the step that follows from them.
-    pub(super) step: Option<(&'a CacheReading, &'a Step)>,
+    pub(super) progress: Option<&'a Progress>,
+    pub(super) certificate: &'a Certificate,
+    pub(super) conflicts: Vec<Conflict>,
     pub(super) now: Timestamp,
 }
 
@@ -59,11 +62,16 @@ impl View<'_> {
         CacheTierStatus {
             summary: Some(format!("{ready}/{}", nodes.len())),
             nodes,
-            formation: match self.step {
-                Some((_, step)) => step.formation.as_ref().map(record),
+            formation: match self.progress {
+                Some(progress) => progress.step.formation.as_ref().map(record),
                 None => recorded.and_then(|status| status.formation.clone()),
             },
-            endpoint: Some(format!("redis://{}:{PORT}", build::host(cache))),
+            endpoint: Some(format!(
+                "{}://{}:{PORT}",
+                self.certificate.scheme(),
+                build::host(cache)
+            )),
+            conflicts: self.conflicts.clone(),
             binding: Some(BindingReference::of(&cache.tier.name)),
             effective: Some(self.effective(recorded)),
             ..CacheTierStatus::default()
@@ -81,7 +89,7 @@ impl View<'_> {
         let Some(recorded) = recorded.and_then(|status| status.effective.as_ref()) else {
             return effective;
         };
-        let is_complete = self.step.is_some_and(|(_, step)| step.cause.is_none());
+        let is_complete = self.progress.is_some_and(|it| it.step.cause.is_none());
         if self.cache.formation.is_some() && !is_complete {
             effective.shards = recorded.shards;
             effective.replicas_per_shard = recorded.replicas_per_shard;
@@ -91,12 +99,17 @@ impl View<'_> {
 
     /// `None` after a restart of the operator or of a pod, until the nodes were polled.
     pub(super) fn readiness(&self, recorded: Option<&CacheTierStatus>) -> Option<Readiness> {
-        let step = self.step.map(|(_, step)| step);
+        let step = self.progress.map(|it| &it.step);
         if step.is_some_and(|step| step.cause.is_none()) {
             return Some(self.unfinished().unwrap_or_else(|| self.available()));
         }
         let pods = self.node_pods();
-        let of_pods = diagnosis::diagnose(None, &pods, self.observed, self.now);
+        let of_pods = diagnosis::diagnose(None, &pods, self.observed, self.now).or_else(|| {
+            let of_sentinels = sentinels::cause(self.cache, self.observed, self.now);
+            let is_theirs =
+                step.is_some_and(|it| it.cause == Some(super::CacheCause::SentinelsMissing));
+            of_sentinels.filter(|it| is_theirs && it.reason != Reason::Progressing)
+        });
         if let Some(Cause { reason, message }) = of_pods {
             let cause = self.cache.tier.cause(reason, message);
             return Some(self.cache.volumes.explain(cause, self.observed).into());
@@ -177,8 +190,16 @@ impl View<'_> {
             reason: Reason::Progressing,
             message: "the objects of the cache are being updated".to_owned(),
         });
-        let Cause { reason, message } =
-            proxy::cause(self.cache, self.observed, self.now).or(pending)?;
+        let Self {
+            cache,
+            observed,
+            now,
+            ..
+        } = *self;
+        let Cause { reason, message } = (self.certificate.problem.clone())
+            .or_else(|| proxy::cause(cache.proxy.as_ref()?, observed, now))
+            .or_else(|| sentinels::cause(cache, observed, now))
+            .or(pending)?;
         Some(self.cache.tier.cause(reason, message).into())
     }
 
@@ -186,67 +207,74 @@ impl View<'_> {
         let shape = &self.cache.shape;
         let warning = sizes::volume_warning(&self.cache.effective, self.cache.memory);
         let warning = warning.map(|warning| format!("; {warning}"));
+        let Size {
+            shards,
+            replicas_per_shard,
+        } = shape.size;
+        let state = if self.cache.is_replicated() {
+            format!(
+                "a primary with {replicas_per_shard} replicas holds all keys{}",
+                self.zone_remark()
+            )
+        } else {
+            format!("{shards} shards with {replicas_per_shard} replicas each hold all slots")
+        };
         Readiness::available(format!(
-            "{} shards with {} replicas each hold all slots{}{}",
-            shape.size.shards,
-            shape.size.replicas_per_shard,
+            "{state}{}{}{}",
             warning.unwrap_or_default(),
-            self.cache.volumes.remarks(self.observed)
+            self.cache.volumes.remarks(self.observed),
+            conflicts::remark(&self.conflicts)
         ))
+    }
+
+    /// The zones of a cache without shards are only a preference of the scheduler.
+    fn zone_remark(&self) -> String {
+        let nodes: Vec<_> = self.node_pods().into_iter().map(progress::zone).collect();
+        let sentinels: Vec<_> = sentinels::pods(self.observed).map(progress::zone).collect();
+        let count = |zones: &[Option<&str>], zone: &str| {
+            zones.iter().filter(|it| **it == Some(zone)).count()
+        };
+        let is_needed = |zone: &&&str| {
+            count(&nodes, zone) == nodes.len() || 2 * count(&sentinels, zone) > sentinels.len()
+        };
+        match nodes.iter().flatten().find(is_needed) {
+            Some(zone) if nodes.len() > 1 => format!(
+                "; no replica would take over by itself after the loss of zone {zone}, which has all nodes or most Sentinels"
+            ),
+            _ => String::new(),
+        }
     }
 
     /// State of each node by its own answer. A node without an answer keeps its recorded state.
     fn nodes(&self, recorded: Option<&CacheTierStatus>) -> Vec<CacheNode> {
         let shape = &self.cache.shape;
-        let positions = self.size().positions();
-        positions
-            .map(|(shard, index)| {
-                let name = shape.stateful_set(shard, index);
-                let last =
-                    recorded.and_then(|status| status.nodes.iter().find(|node| node.name == name));
-                let read = self
-                    .step
-                    .and_then(|(reading, _)| reading.nodes.get(&shape.pod(shard, index)));
-                let zone = read.and_then(|node| node.zone.clone());
-                let (role, ready) = match read.map(|node| &node.state) {
-                    Some(State::Up(view)) => {
-                        let has_slots = view.myself().is_some_and(|it| !it.slots.is_empty());
-                        match view.replication {
-                            Replication::Primary if has_slots => (Some(CacheRole::Primary), true),
-                            Replication::Primary => (None, false),
-                            Replication::Replica { link_up, .. } => {
-                                (Some(CacheRole::Replica), link_up)
-                            }
-                        }
-                    }
-                    Some(_) => (None, false),
-                    None => last.map_or((None, false), |last| (last.role, last.ready)),
-                };
-                let (slots, epoch) = match read.map(|node| &node.state) {
-                    Some(state) => slots_and_epoch(state).unzip(),
-                    None => last.map_or((None, None), |last| (last.slots, last.epoch)),
-                };
-                CacheNode {
-                    shard: i32::from(shard),
-                    role,
-                    zone: zone.or_else(|| last?.zone.clone()),
-                    slots,
-                    epoch,
-                    ready,
-                    name,
-                }
-            })
-            .collect()
+        let node = |(shard, index)| {
+            let name = shape.stateful_set(shard, index);
+            let last =
+                recorded.and_then(|status| status.nodes.iter().find(|node| node.name == name));
+            let read = self
+                .progress
+                .and_then(|it| it.nodes.get(&shape.pod(shard, index)));
+            if let (None, Some(last)) = (read, last) {
+                return last.clone();
+            }
+            let NodeState {
+                role,
+                zone,
+                slots,
+                epoch,
+                ready,
+            } = read.cloned().unwrap_or_default();
+            CacheNode {
+                shard: i32::from(shard),
+                role,
+                zone: zone.or_else(|| last?.zone.clone()),
+                slots,
+                epoch,
+                ready,
+                name,
+            }
+        };
+        self.size().positions().map(node).collect()
     }
-}
-
-/// `None` unless the node is a primary with slots.
-fn slots_and_epoch(state: &State) -> Option<(i32, i64)> {
-    let State::Up(view) = state else {
-        return None;
-    };
-    let myself = view.myself().filter(|it| !it.slots.is_empty())?;
-    i32::try_from(myself.slots.len())
-        .ok()
-        .zip(i64::try_from(myself.epoch).ok())
 }

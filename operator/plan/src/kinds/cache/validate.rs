@@ -2,12 +2,16 @@
 
 use orlop_crds::{
     CacheTier, CacheTierStatus,
-    cache_tier::{CacheFormation, EffectiveCache, EvictionPolicy, FormationPhase, ZoneMajority},
+    cache_tier::{
+        CacheFormation, CacheMode, EffectiveCache, EvictionPolicy, FormationPhase, Valkey,
+        ZoneMajority,
+    },
     pod::{PodOptions, Resources},
 };
 
 use super::{
     FAILOVER_ANNOTATION, Restarts,
+    external::ExternalCache,
     proxy::{self, Proxy},
     shape::{Formation, Promotion, Shape, Size, ZoneRule},
     sizes,
@@ -20,6 +24,13 @@ use crate::{
 
 /// A validated CacheTier.
 #[derive(Clone, Debug)]
+pub enum Hosting {
+    Own(Box<ValidatedCache>),
+    External(Box<ExternalCache>),
+}
+
+/// A cache whose nodes Orlop runs.
+#[derive(Clone, Debug)]
 pub struct ValidatedCache {
     pub(super) tier: Tier,
     pub(super) shape: Shape,
@@ -27,6 +38,8 @@ pub struct ValidatedCache {
     pub(super) formation: Option<Formation>,
     /// Whether the slots are to be distributed over another number of shards.
     pub(super) is_resharding: bool,
+    /// Whether the status has a replica without all data.
+    pub(super) lacks_copies: bool,
     pub(super) proxy: Option<Proxy>,
     pub(super) volumes: Volumes,
     /// The wanted values. The status has them once they are reached.
@@ -36,9 +49,16 @@ pub struct ValidatedCache {
     pub(super) rendering: Rendering,
     /// Bytes of keys and values that a node holds at most.
     pub(super) memory: u64,
+    pub(super) keyspace_events: Option<String>,
     pub(super) resources: Option<Resources>,
     pub(super) pods: PodOptions,
     pub(super) cluster_domain: String,
+}
+
+impl ValidatedCache {
+    pub(super) fn is_replicated(&self) -> bool {
+        self.effective.mode == Some(CacheMode::Replicated)
+    }
 }
 
 /// A StatefulSet's name may have 52 characters, since it becomes part of a label. The suffix
@@ -47,10 +67,43 @@ pub(crate) const NAME_CHARS_MAX: usize = 47;
 
 /// Repeats the checks of the schema whose violation would do harm. An object may have been stored
 /// under another version of the definition.
-pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<ValidatedCache, Invalid> {
-    let valkey = &object.spec.valkey;
+pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Hosting, Invalid> {
     object_name(&object.metadata, NAME_CHARS_MAX)?;
     let tier = Tier::new("CacheTier", &object.metadata, object.spec.deletion())?;
+    let recorded = object.status.as_ref().and_then(|it| it.effective.as_ref());
+    let mode = object.spec.valkey.as_ref().map(Valkey::mode);
+    if recorded.is_some_and(|it| Some(it.mode.unwrap_or_default()) != mode) {
+        return Err(Invalid::new("spec", CacheMode::CHANGE_REFUSED));
+    }
+    let proxy = proxy::validate(object, &tier, settings)?;
+    match (&object.spec.valkey, &object.spec.external) {
+        (Some(_), None) if mode == Some(CacheMode::Replicated) && proxy.is_none() => {
+            let message =
+                "must have an image and pods with `mode: Replicated`, because it finds the primary";
+            Err(Invalid::new("spec.proxy", message))
+        }
+        (Some(valkey), None) => Ok(Hosting::Own(Box::new(own(
+            object, valkey, tier, proxy, settings,
+        )?))),
+        (None, Some(external)) => Ok(Hosting::External(Box::new(ExternalCache {
+            tier,
+            secret: external.secret_name.clone(),
+            proxy,
+        }))),
+        _ => Err(Invalid::new(
+            "spec",
+            "must have exactly one of `valkey` and `external`",
+        )),
+    }
+}
+
+fn own(
+    object: &CacheTier,
+    valkey: &Valkey,
+    tier: Tier,
+    proxy: Option<Proxy>,
+    settings: &Settings,
+) -> Result<ValidatedCache, Invalid> {
     let default_image = &settings.images.valkey;
     let image = image("spec.valkey.image", valkey.image.as_ref(), default_image)?;
     let shards = bounded("spec.valkey.shards", valkey.shards(), 1..=16)?;
@@ -59,8 +112,7 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Valida
     let memory = valkey.memory().units().filter(|bytes| *bytes > 0);
     let memory = memory
         .ok_or_else(|| Invalid::new("spec.valkey.memory", "must be a positive amount of bytes"))?;
-    let recorded = object.status.as_ref();
-    let recorded = recorded.and_then(|status| status.effective.as_ref());
+    let recorded = object.status.as_ref().and_then(|it| it.effective.as_ref());
     let volumes = sizes::volumes(valkey, memory, recorded)?;
     let existing_image = recorded
         .filter(|_| valkey.image.is_none())
@@ -68,7 +120,6 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Valida
     let zone_majority = object.spec.zone_majority();
     let annotations = object.metadata.annotations.as_ref();
     let request = |annotation| Promotion::parse(annotations?.get(annotation)?);
-    let proxy = proxy::validate(object, settings)?;
     let proxy_replicas = proxy.as_ref().map_or(0, |proxy| proxy.replicas);
     Ok(ValidatedCache {
         shape: Shape {
@@ -84,11 +135,18 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Valida
             promotion: request(Promotion::ANNOTATION),
             failover: request(FAILOVER_ANNOTATION),
             restarts: Restarts::default(),
+            stopping: [].into(),
         },
         formation: object.status.as_ref().and_then(formation),
         is_resharding: recorded.is_some_and(|recorded| recorded.shards != valkey.shards()),
+        lacks_copies: object
+            .status
+            .iter()
+            .flat_map(|it| &it.nodes)
+            .any(|it| !it.ready),
         proxy,
         effective: EffectiveCache {
+            mode: valkey.mode.filter(|mode| *mode == CacheMode::Replicated),
             image,
             shards: valkey.shards(),
             replicas_per_shard: valkey.replicas_per_shard(),
@@ -105,6 +163,7 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Valida
         rendering: Rendering::NEWEST,
         tier,
         memory,
+        keyspace_events: valkey.keyspace_events.clone(),
         resources: valkey.resources.clone(),
         pods: object.spec.pods.clone(),
         cluster_domain: settings.cluster_domain.clone(),

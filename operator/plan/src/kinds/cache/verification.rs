@@ -12,6 +12,10 @@ use super::{
 /// Succeeds if all nodes answer and agree, each shard has its primary and its replicas, and all
 /// nodes serve requests.
 pub(super) fn verify(cluster: &ClusterView<'_>) -> Result<(), Pending> {
+    // Such a node still answers the other nodes, so no replica takes over.
+    if let Some(cause @ CacheCause::ScriptRuns(_)) = cluster.absence() {
+        return Err(cause.into());
+    }
     let has_lost_slots = cluster.has_lost_slots();
     // A shard that is being added or removed has no slots.
     let needs_owner =
@@ -101,7 +105,8 @@ fn shard_down(cluster: &ClusterView<'_>, shard: u16) -> CacheCause {
 /// Valkey elects a replica that has copied from the primary until recently. It never elects one
 /// that was restarted or disconnected since, even if the primary is lost for ever. The operator
 /// promotes such a replica in two cases: the volume of the primary does not exist any more, so no
-/// node has newer data, or the user accepts the loss of the last writes.
+/// node has newer data, or the user accepts the loss of the last writes. The same holds for any replica
+/// if too few primaries are left to elect it, as in a cache with one shard.
 fn replace_primary(cluster: &ClusterView<'_>, shard: u16, owner: &NodeId) -> Result<(), Pending> {
     let replicas: Vec<_> = cluster
         .nodes_of(shard)
@@ -111,16 +116,21 @@ fn replace_primary(cluster: &ClusterView<'_>, shard: u16, owner: &NodeId) -> Res
     let primaries = (0..cluster.size.shards)
         .filter(|shard| cluster.primary(*shard).is_some())
         .count();
-    if 2 * primaries <= shards {
-        return Err(CacheCause::NoMajority { primaries, shards }.into());
-    }
+    let has_majority = 2 * primaries > shards;
     let failing_over = CacheCause::FailingOver { shard };
-    if replicas.iter().any(|node| outdated_keys(node).is_none()) {
+    if has_majority && replicas.iter().any(|node| outdated_keys(node).is_none()) {
         return Err(failing_over.into());
     }
     // No replica knows how old its data is after a restart. The number of keys is the best measure.
-    let Some(best) = replicas.into_iter().max_by_key(|node| outdated_keys(node)) else {
-        return Err(failing_over.into());
+    let rank = |node: &&LiveNode<'_>| outdated_keys(node).unwrap_or(u64::MAX);
+    let Some(best) = replicas.into_iter().max_by_key(rank) else {
+        let no_majority = CacheCause::NoMajority { primaries, shards };
+        return Err(if has_majority {
+            failing_over
+        } else {
+            no_majority
+        }
+        .into());
     };
     let promotion = Promotion {
         pod: best.name.clone(),
@@ -131,7 +141,12 @@ fn replace_primary(cluster: &ClusterView<'_>, shard: u16, owner: &NodeId) -> Res
             .map_or(0, |member| member.epoch),
     };
     if cluster.is_complete() || cluster.shape.promotion.as_ref() == Some(&promotion) {
-        return act(vec![command(best, Command::Promote)], failing_over);
+        let promote = if has_majority {
+            Command::Promote
+        } else {
+            Command::TakeOver
+        };
+        return act(vec![command(best, promote)], failing_over);
     }
     let is_loading = |missing: &&MissingNode<'_>| {
         missing.shard == shard && missing.state == Some(&State::Loading)

@@ -5,8 +5,6 @@
 //! the previous copy. Without one it is left out, so that the other hosts and HTTP work. An issuer
 //! may need HTTP to create the Secret.
 
-mod pair;
-
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
@@ -18,15 +16,14 @@ use orlop_crds::{
 };
 use serde_json::json;
 
-use self::pair::Pair;
 use crate::{
     Observed,
     engine::{condition::whole_second, diff},
-    kube::diagnosis::Cause,
+    kube::{certificate::Pair, diagnosis::Cause},
 };
 
 /// Keys of a Secret with a certificate.
-pub(super) const KEYS: [&str; 2] = ["tls.crt", "tls.key"];
+pub(crate) const KEYS: [&str; 2] = ["tls.crt", "tls.key"];
 
 /// The warning begins this long before a certificate expires, but not before the last quarter of its
 /// lifetime. cert-manager and certbot renew a certificate when a third is left.
@@ -167,7 +164,7 @@ impl<'a> Certificate<'a> {
     }
 }
 
-fn read(secret: &Secret) -> Result<Pair, Cause> {
+pub(crate) fn read(secret: &Secret) -> Result<Pair, Cause> {
     let [chain, key] = KEYS.map(|key| {
         let file = secret.data.as_ref().and_then(|data| data.get(key));
         file.ok_or_else(|| missing(format!("has no key '{key}'")))
@@ -175,7 +172,7 @@ fn read(secret: &Secret) -> Result<Pair, Cause> {
     Pair::read(&chain?.0, &key?.0).map_err(invalid)
 }
 
-fn out_of_time(pair: &Pair, now: Timestamp) -> Option<Cause> {
+pub(crate) fn out_of_time(pair: &Pair, now: Timestamp) -> Option<Cause> {
     let (begin, end) = (pair.not_before, pair.not_after);
     let message = if end < now {
         format!("has a certificate that has expired at {end}")
@@ -193,7 +190,7 @@ fn renew_by(pair: &Pair) -> Timestamp {
     whole_second(time.unwrap_or(pair.not_after))
 }
 
-fn missing(message: String) -> Cause {
+pub(crate) fn missing(message: String) -> Cause {
     let reason = Reason::ConfigMissing;
     Cause { reason, message }
 }

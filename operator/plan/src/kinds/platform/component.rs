@@ -35,7 +35,7 @@ pub(super) fn status(
         ready,
         reason,
         message: if ready {
-            let warning = || child.and_then(broker_warning);
+            let warning = || child.and_then(tier_warning);
             status.and_then(side_problem).or_else(warning)
         } else {
             Some(message)
@@ -86,13 +86,16 @@ fn side_problem(status: &dyn CommonStatus) -> Option<String> {
     (condition.status == "False").then(|| condition.message.clone())
 }
 
-/// Messages that no worker takes. The broker is ready nevertheless.
-fn broker_warning(child: &Object) -> Option<String> {
-    let Object::BrokerTier(broker) = child else {
-        return None;
-    };
-    let status = broker.status.as_ref()?;
-    broker::warning(&status.dead_letters, &status.undeclared_queues)
+/// Messages that no worker takes, or commands that a cache refuses. Both are ready nevertheless.
+fn tier_warning(child: &Object) -> Option<String> {
+    match child {
+        Object::BrokerTier(broker) => {
+            let status = broker.status.as_ref()?;
+            broker::warning(&status.dead_letters, &status.undeclared_queues)
+        }
+        Object::CacheTier(tier) => crate::kinds::cache::warning(&tier.status.as_ref()?.conflicts),
+        _ => None,
+    }
 }
 
 pub(super) fn releases(child: &Object) -> Option<&ReleaseRecord> {

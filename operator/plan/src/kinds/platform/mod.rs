@@ -1,6 +1,6 @@
 //! AppPlatform: one object for each declared component, and the edge for components with routes.
 
-mod certificates;
+pub(crate) mod certificates;
 mod children;
 mod component;
 mod edge;

@@ -6,7 +6,7 @@
 use k8s_openapi::api::core::v1::{
     EnvFromSource, EnvVar, SecretEnvSource, SecretVolumeSource, Volume, VolumeMount,
 };
-use orlop_contract::{api as contract, queue::AUTHORITY_VARIABLE};
+use orlop_contract::{api as contract, cache, queue::AUTHORITY_VARIABLE};
 use orlop_crds::{
     Api, AppServiceSpec, BindingReference,
     app_service::{Use, UseTarget},
@@ -150,7 +150,16 @@ fn of_api(api: &Api) -> Vec<EnvVar> {
             }
             UseTarget::Cache(name) => {
                 env.push(secret(contract::REDIS_URL, name, URI));
-                env.push(secret(contract::REDIS_NODES, name, NODES));
+                // An own cache has the first key, and an external one the others.
+                let binding = BindingReference::of(name).name;
+                let optional = [
+                    (contract::REDIS_NODES, NODES),
+                    (contract::REDIS_DIRECT_URL, cache::DIRECT_URI),
+                    (contract::REDIS_CA, cache::DIRECT_AUTHORITY),
+                ];
+                env.extend(
+                    optional.map(|(name, key)| pods::from_secret(name, &binding, key, false)),
+                );
             }
             UseTarget::Broker(name) => env.extend(of_rabbitmq(name)),
             UseTarget::Kafka(name) => env.extend(DataService::Kafka.variables(name)),

@@ -1,6 +1,7 @@
 //! What databases, caches and brokers share: identity, credentials, and pods with volumes.
 
 pub(crate) mod credentials;
+pub(crate) mod external;
 pub(crate) mod names;
 mod node;
 mod rendering;

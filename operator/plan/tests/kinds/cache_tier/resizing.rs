@@ -10,7 +10,7 @@ use super::{Simulation, updated};
 fn new_nodes_start_in_their_order_and_are_deleted_after_they_have_left_the_record() {
     let mut simulation = Simulation::complete();
     let before = simulation.stateful_sets();
-    simulation.tier.spec.valkey.shards = Some(5);
+    simulation.tier.spec.valkey.as_mut().unwrap().shards = Some(5);
     assert_eq!(updated(&simulation.pass()), ["cache-3-0", "cache-4-0"]);
     simulation.run_pods();
     assert_eq!(updated(&simulation.pass()), ["cache-3-1", "cache-4-1"]);
@@ -21,7 +21,7 @@ fn new_nodes_start_in_their_order_and_are_deleted_after_they_have_left_the_recor
         (10, 3)
     );
 
-    simulation.tier.spec.valkey.shards = Some(3);
+    simulation.tier.spec.valkey.as_mut().unwrap().shards = Some(3);
     let recorded = simulation.pass();
     assert_eq!(
         recorded.status.formation.as_ref().unwrap().primaries.len(),
@@ -45,9 +45,9 @@ fn a_changed_cache_is_not_ready_before_a_restarted_operator_has_read_its_nodes()
         simulation.observed.snapshots.valkey = None;
         simulation.pass();
         assert_eq!(simulation.ready().0, Reason::Available);
-        let image = simulation.tier.spec.valkey.image.take();
-        simulation.tier.spec.valkey = serde_json::from_value(valkey).unwrap();
-        simulation.tier.spec.valkey.image = image;
+        let image = simulation.tier.spec.valkey.as_mut().unwrap().image.take();
+        simulation.tier.spec.valkey = Some(serde_json::from_value(valkey).unwrap());
+        simulation.tier.spec.valkey.as_mut().unwrap().image = image;
         simulation.pass();
         assert_eq!(simulation.ready().0, Reason::Progressing);
     }
@@ -56,7 +56,7 @@ fn a_changed_cache_is_not_ready_before_a_restarted_operator_has_read_its_nodes()
 #[test]
 fn no_node_is_deleted_without_an_answer_of_the_cluster() {
     let mut simulation = Simulation::complete();
-    simulation.tier.spec.valkey.shards = Some(1);
+    simulation.tier.spec.valkey.as_mut().unwrap().shards = Some(1);
     simulation.tier.status = None;
     simulation.observed.snapshots.valkey = None;
     for _ in 0..3 {

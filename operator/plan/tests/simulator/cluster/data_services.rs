@@ -88,6 +88,7 @@ impl DataServices {
     pub(crate) fn perform(&mut self, api: &ApiServer, action: &Action) -> Result<(), ApiError> {
         match action {
             Action::Postgres(task) => panic!("a database without backups gets {}", task.path),
+            Action::Replicated(task) => panic!("all its caches have shards: {}", task.action),
             Action::Kafka(task) => panic!("this model has no Kafka: {task:?}"),
             Action::RabbitMq(task) => {
                 let RabbitMqTask { source, action } = &**task;

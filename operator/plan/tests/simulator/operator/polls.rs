@@ -30,6 +30,9 @@ impl Polls {
             postgres: _,
             // All brokers of the simulator are RabbitMQ.
             kafka: _,
+            // Its caches have shards, and its clients send no commands.
+            replicated: _,
+            cache_proxies: _,
             rabbitmq,
             valkey,
             workers,

@@ -5,7 +5,7 @@ use orlop_contract::kafka::{MECHANISM, PROTOCOL, SERVERS, VARIABLES};
 use orlop_crds::BindingReference;
 
 use super::SCHEME;
-use crate::{kinds::broker::external::Entries, kube::pods};
+use crate::{kinds::tier::external::Entries, kube::pods};
 
 /// The required keys of the Secret of an external Kafka, and the optional ones.
 pub(super) const KEYS: (&[&str], &[&str]) = (

@@ -13,7 +13,8 @@ use sha2::{Digest as _, Sha256};
 use crate::{
     Object, Observed,
     kinds::{
-        broker::{auth_name, external::Entries, nodes::Nodes},
+        broker::{auth_name, nodes::Nodes},
+        tier::external::Entries,
         tier::{self, Credentials, DataNodes, Mounted},
     },
     kube::pods::{from_secret, variable},

@@ -18,7 +18,6 @@ pub(crate) use self::binding::variables;
 use super::{
     auth_name,
     counts::Counts,
-    external::{self, Entries},
     nodes::Nodes,
     status::Pass,
     validate::{Hosting, ValidatedBroker},
@@ -27,6 +26,7 @@ use crate::{
     Action, KafkaReading, KafkaSource, KafkaTask, Kind, Object, Observed, Password, Readiness,
     Report, Writes,
     engine::diff::fingerprint,
+    kinds::tier::external::{self, Entries},
     kinds::{
         service,
         tier::{self, Credential, Credentials, credentials::text},
@@ -121,9 +121,12 @@ fn entries(pass: Pass<'_>, credentials: &Credentials) -> Result<Entries, RootCau
     match &pass.broker.hosting {
         Hosting::Own(nodes) => binding::complete(build::entries(nodes, credentials))
             .map_err(|problem| pass.cause(Reason::InvalidSpec, format!("the binding {problem}"))),
-        Hosting::External { secret } => {
-            external::entries(pass, secret, binding::KEYS, binding::complete)
-        }
+        Hosting::External { secret } => external::entries(
+            (&pass.broker.tier, pass.observed),
+            secret,
+            binding::KEYS,
+            binding::complete,
+        ),
     }
 }
 

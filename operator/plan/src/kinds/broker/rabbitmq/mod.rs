@@ -211,7 +211,12 @@ fn writes(
 
 fn without_nodes(pass: Pass<'_>, secret: &str, queues: &[DeclaredQueue]) -> Hosted {
     let tier = &pass.broker.tier;
-    let entries = super::external::entries(pass, secret, external::KEYS, external::complete);
+    let entries = crate::kinds::tier::external::entries(
+        (&pass.broker.tier, pass.observed),
+        secret,
+        external::KEYS,
+        external::complete,
+    );
     let binding = entries
         .iter()
         .map(|it| Object::from(tier::binding(tier, it.clone())));

@@ -1,33 +1,33 @@
-//! The binding of a broker that runs elsewhere. It is a copy of some keys of the user's Secret.
+//! The binding of a broker or a cache that runs elsewhere. It is a copy of some keys of the user's Secret.
 
 use std::collections::BTreeMap;
 
 use orlop_crds::{Reason, RootCause};
 
-use super::status::Pass;
-use crate::{Kind, ObjectName, kinds::tier::credentials, kube::diagnosis::Cause};
+use super::{Tier, credentials};
+use crate::{Kind, ObjectName, Observed, kube::diagnosis::Cause};
 
-pub(super) type Entries = BTreeMap<&'static str, String>;
+pub(crate) type Entries = BTreeMap<&'static str, String>;
 
 /// Key of the certificate of a private authority.
-pub(super) const AUTHORITY: &str = "ca.crt";
+pub(crate) const AUTHORITY: &str = "ca.crt";
 
 /// The keys of the user's Secret. `complete` checks the values and adds those that follow from them.
 ///
 /// # Errors
 /// What is wrong with the Secret.
-pub(super) fn entries(
-    pass: Pass<'_>,
+pub(crate) fn entries(
+    (tier, observed): (&Tier, &Observed),
     secret: &str,
     (required, optional): (&[&'static str], &[&'static str]),
     complete: impl FnOnce(Entries) -> Result<Entries, String>,
 ) -> Result<Entries, RootCause> {
-    let entries = if let Some(problem) = credentials::lack(secret, required, pass.observed) {
+    let entries = if let Some(problem) = credentials::lack(secret, required, observed) {
         Err(problem)
     } else {
         // `kubectl create secret --from-file` keeps the line break at the end of a file.
         let entry = |key: &&'static str| {
-            let text = credentials::text(pass.observed.secret(secret)?, key)?;
+            let text = credentials::text(observed.secret(secret)?, key)?;
             let text = text
                 .trim_start_matches('\u{feff}')
                 .trim_end_matches(['\r', '\n']);
@@ -40,7 +40,7 @@ pub(super) fn entries(
         let (reason, secret) = (Reason::ConfigMissing, ObjectName::new(Kind::Secret, secret));
         RootCause {
             fix: "correct the Secret, or `external.secretName`".to_owned(),
-            ..Cause { reason, message }.at(&pass.broker.tier.component, &secret)
+            ..Cause { reason, message }.at(&tier.component, &secret)
         }
     })
 }

@@ -1,6 +1,6 @@
 //! Checks a certificate chain and its private key as OpenSSL does when nginx starts.
 //!
-//! nginx gets both in a plain form that is written here. So it never sees the byte order marks, line
+//! nginx and the cache proxy get both in a plain form that is written here. So they never see the byte order marks, line
 //! ends and comments of the files that people save.
 
 use der::{
@@ -27,18 +27,18 @@ const ED448: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.101.113");
 
 /// A chain and the key of its first certificate.
 #[derive(Clone)]
-pub(super) struct Pair {
-    pub(super) chain: String,
-    pub(super) key: String,
-    pub(super) not_before: Timestamp,
+pub(crate) struct Pair {
+    pub(crate) chain: String,
+    pub(crate) key: String,
+    pub(crate) not_before: Timestamp,
     /// End of the first certificate, or of its issuer in the chain if that is earlier.
-    pub(super) not_after: Timestamp,
+    pub(crate) not_after: Timestamp,
 }
 
 impl Pair {
     /// # Errors
     /// The end of a sentence about the Secret with these files.
-    pub(super) fn read(chain: &[u8], key: &[u8]) -> Result<Self, String> {
+    pub(crate) fn read(chain: &[u8], key: &[u8]) -> Result<Self, String> {
         let blocks = blocks_of("tls.crt", chain, "CERTIFICATE")?;
         let certificates = blocks.iter().zip(1..).map(|(block, number)| {
             let certificate = Certificate::parse(block.contents()).ok_or("is damaged");

@@ -1,0 +1,125 @@
+//! A cache without shards: reads its nodes and Sentinels, and sends commands to one of them.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use anyhow::{Context as _, ensure};
+use orlop_plan::{
+    ReadFailure, ReplicatedSource, ReplicatedTask, ValkeySource,
+    cache::{
+        reading::State,
+        replicated::{self, Action, NodeView, Reading, SentinelView},
+    },
+};
+use redis::{RedisResult, aio::MultiplexedConnection, cmd, pipe};
+use tokio::time::timeout;
+
+use super::{
+    Perform,
+    valkey::{
+        connection::{REFUSED, connect},
+        nodes::{self, NODE_DEADLINE, Nodes},
+    },
+};
+use crate::pollers::Poll;
+
+impl Poll for ReplicatedSource {
+    const INTERVAL: Duration = ValkeySource::INTERVAL;
+    const TIMEOUT: Duration = ValkeySource::TIMEOUT;
+
+    async fn read(&self, last: Option<Reading>) -> Result<Reading, ReadFailure> {
+        let has_gone_silent = |new: &Reading| {
+            last.as_ref().is_some_and(|last| {
+                nodes::has_gone_silent(&last.nodes, &new.nodes)
+                    || nodes::has_gone_silent(&last.sentinels, &new.sentinels)
+            })
+        };
+        Ok(nodes::confirmed(has_gone_silent, || read(self)).await)
+    }
+}
+
+impl Perform for ReplicatedTask {
+    /// Sends the command only if a new reading leads to it too.
+    async fn perform(&self) -> anyhow::Result<()> {
+        let Self {
+            source,
+            shape,
+            formation,
+            action,
+        } = self;
+        let step = replicated::step(shape, &read(source).await, formation.as_ref());
+        if !step.actions.contains(action) {
+            tracing::debug!(%action, "the command is no longer due");
+            return Ok(());
+        }
+        let sent = timeout(NODE_DEADLINE, send(source, action)).await;
+        sent.context("no answer in time")
+            .flatten()
+            .with_context(|| format!("failed to {action}"))?;
+        tracing::info!(%action, "sent a command");
+        Ok(())
+    }
+}
+
+async fn read(source: &ReplicatedSource) -> Reading {
+    let (nodes, sentinels) = futures::join!(
+        nodes::read(&source.nodes, ask_node),
+        nodes::read(&source.sentinels, ask_sentinel)
+    );
+    Reading {
+        nodes: note_ends(nodes),
+        sentinels: note_ends(sentinels),
+    }
+}
+
+/// A refused connection shows that no process runs, unlike silence.
+fn note_ends<View>(mut all: Nodes<View>) -> Nodes<View> {
+    for node in all.values_mut() {
+        if matches!(&node.state, State::Unreachable(why) if why == REFUSED) {
+            node.state = State::Absent;
+        }
+    }
+    all
+}
+
+async fn ask_node(mut connection: MultiplexedConnection) -> RedisResult<State<NodeView>> {
+    let mut info = cmd("INFO");
+    info.arg(&["server", "persistence", "replication", "keyspace"]);
+    let info: String = info.query_async(&mut connection).await?;
+    Ok(NodeView::parse(&info)
+        .transpose()
+        .map_or(State::Loading, nodes::state))
+}
+
+async fn ask_sentinel(mut connection: MultiplexedConnection) -> RedisResult<State<SentinelView>> {
+    let mut requests = pipe();
+    requests
+        .cmd("INFO")
+        .arg("server")
+        .cmd("SENTINEL")
+        .arg("MASTERS");
+    let (info, primaries): (String, Vec<BTreeMap<String, String>>) =
+        requests.query_async(&mut connection).await?;
+    Ok(nodes::state(SentinelView::parse(&info, &primaries)))
+}
+
+async fn send(source: &ReplicatedSource, action: &Action) -> anyhow::Result<()> {
+    let servers = if action.command.is_for_sentinel() {
+        &source.sentinels
+    } else {
+        &source.nodes
+    };
+    let mut connection = connect(servers, action.address).await?;
+    let info: String = cmd("INFO")
+        .arg("server")
+        .query_async(&mut connection)
+        .await?;
+    ensure!(
+        info.contains(&action.run_id),
+        "another process has its address"
+    );
+    let mut requests = pipe();
+    for words in action.command.requests(source) {
+        requests.add_command(redis::Cmd::new()).arg(words);
+    }
+    Ok(requests.exec_async(&mut connection).await?)
+}

@@ -1,0 +1,82 @@
+//! Reads all nodes of a cache in either mode.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use futures::future::join_all;
+use orlop_plan::{
+    ValkeySource,
+    cache::reading::{Node, ParseError, State},
+};
+use redis::{RedisResult, aio::MultiplexedConnection};
+use tokio::time::timeout;
+
+use super::connection::{connect, is_busy, is_loading, is_refusal, message};
+
+/// Deadline of the calls to one node. It is longer than a loaded node needs, and shorter than the
+/// timeout of the pollers. All nodes are read concurrently.
+pub(crate) const NODE_DEADLINE: Duration = Duration::from_millis(1_500);
+
+/// Reads in one poll before a node that answered counts as unreachable.
+pub(super) const READS_MAX: usize = 3;
+
+pub(crate) type Nodes<View> = BTreeMap<String, Node<View>>;
+
+/// Asks all nodes concurrently. The result contains the failures of single nodes.
+pub(crate) async fn read<View, F: Future<Output = RedisResult<State<View>>>>(
+    source: &ValkeySource,
+    ask: impl Fn(MultiplexedConnection) -> F,
+) -> Nodes<View> {
+    let ask = &ask;
+    let nodes = source.nodes.iter().map(|node| async move {
+        let answer = async {
+            match node.address {
+                Some(address) => ask(connect(source, address).await?).await,
+                None => Ok(State::Absent),
+            }
+        };
+        let state = match timeout(NODE_DEADLINE, answer).await {
+            Ok(Ok(state)) => state,
+            Ok(Err(error)) if is_refusal(&error) => State::Refused,
+            Ok(Err(error)) if is_loading(&error) => State::Loading,
+            Ok(Err(error)) if is_busy(&error) => State::Busy,
+            Ok(Err(error)) => State::Unreachable(message(&error)),
+            Err(_) => State::Unreachable("no answer in time".to_owned()),
+        };
+        let reading = Node {
+            address: node.address,
+            zone: node.zone.clone(),
+            state,
+        };
+        (node.name.clone(), reading)
+    });
+    join_all(nodes).await.into_iter().collect()
+}
+
+pub(crate) fn state<View>(parsed: Result<View, ParseError>) -> State<View> {
+    match parsed {
+        Ok(view) => State::Up(Box::new(view)),
+        Err(error) => State::Unreachable(error.to_string()),
+    }
+}
+
+/// Reads again if a node has stopped answering. An operator that gets no processor time for a second
+/// misses the deadline of all nodes, and would report a healthy cache as lost.
+pub(crate) async fn confirmed<T, F: Future<Output = T>>(
+    has_gone_silent: impl Fn(&T) -> bool,
+    mut read: impl FnMut() -> F,
+) -> T {
+    let mut reading = read().await;
+    for _ in 1..READS_MAX {
+        if !has_gone_silent(&reading) {
+            break;
+        }
+        reading = read().await;
+    }
+    reading
+}
+
+pub(crate) fn has_gone_silent<View>(last: &Nodes<View>, new: &Nodes<View>) -> bool {
+    let is_silent = |node: &Node<View>| matches!(node.state, State::Unreachable(_));
+    new.iter()
+        .any(|(name, node)| is_silent(node) && last.get(name).is_some_and(|it| !is_silent(it)))
+}
