@@ -20,6 +20,7 @@ jobs:
         - api
         - brokers
         - cache
+        - cache-faults
         - complete
         - database
         - delivery

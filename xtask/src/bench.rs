@@ -1,18 +1,19 @@
 //! `cargo xtask bench NAME`: measures Orlop, mostly beside other tools.
 
+pub(crate) mod results;
+
 use std::ffi::OsString;
 use std::fs;
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::Context;
 use lexopt::{Arg, Error, Parser};
 
 use crate::arguments::{Help, Verb, choose};
 use crate::cargo::{self, Profile};
 use crate::cluster::{Layout, images, packages};
-use crate::progress::{Progress, print_result};
-use crate::{api, cache, command, folder, generate, go, soak, up, workspace};
+use crate::progress::Progress;
+use crate::{api, cache, command, folder, go, soak, up, workspace};
 
 /// A hundred releases with each tool take about half an hour on two idle cores.
 const LIMIT: Duration = Duration::from_hours(3);
@@ -29,7 +30,7 @@ pub(crate) const VERB: Verb = Verb {
             ),
             (
                 "cache",
-                "The cache proxy beside nutcracker, on loopback; takes no options",
+                "The cache proxy beside HAProxy, nutcracker and Envoy, on loopback",
             ),
             (
                 "edge",
@@ -54,7 +55,7 @@ pub(crate) const VERB: Verb = Verb {
             ("--release", "For reshard: install optimised images first"),
             (
                 "--publish",
-                "For edge, failover, queues and release: store the results in docs/benchmarks, from which `gen` writes the page",
+                "Except for api: store the results in docs/benchmarks, from which `gen` writes the page",
             ),
             (
                 "OPTION...",
@@ -144,15 +145,15 @@ const RELEASE: Comparison = Comparison {
 /// A name on the command line.
 #[derive(Clone, Copy)]
 enum Benchmark {
-    /// Runs without Kubernetes, and takes no options.
-    Local(fn() -> anyhow::Result<()>),
+    Api,
+    Cache,
     Comparison(Comparison),
     Reshard,
 }
 
 const BENCHMARKS: [(&str, Benchmark); 7] = [
-    ("api", Benchmark::Local(api::bench)),
-    ("cache", Benchmark::Local(cache::bench)),
+    ("api", Benchmark::Api),
+    ("cache", Benchmark::Cache),
     (EDGE.name, Benchmark::Comparison(EDGE)),
     (FAILOVER.name, Benchmark::Comparison(FAILOVER)),
     (QUEUES.name, Benchmark::Comparison(QUEUES)),
@@ -162,7 +163,10 @@ const BENCHMARKS: [(&str, Benchmark); 7] = [
 
 /// A benchmark with the options that it takes.
 enum Args {
-    Local(fn() -> anyhow::Result<()>),
+    Api,
+    Cache {
+        publish: bool,
+    },
     Comparison {
         comparison: Comparison,
         publish: bool,
@@ -171,6 +175,7 @@ enum Args {
     Reshard {
         /// `None` keeps what is installed.
         images: Option<Profile>,
+        publish: bool,
     },
 }
 
@@ -189,32 +194,40 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
         }
     }
     match benchmark.ok_or("missing argument <NAME>")? {
-        Benchmark::Local(_) | Benchmark::Comparison(_) if images.is_some() => {
+        Benchmark::Api | Benchmark::Cache | Benchmark::Comparison(_) if images.is_some() => {
             Err("only `reshard` takes --release".into())
         }
-        Benchmark::Local(_) | Benchmark::Reshard if publish || !options.is_empty() => Err(
-            "only `edge`, `failover`, `queues` and `release` take --publish and further options"
-                .into(),
-        ),
-        Benchmark::Local(run) => Ok(Args::Local(run)),
+        Benchmark::Api | Benchmark::Cache | Benchmark::Reshard if !options.is_empty() => {
+            Err("only `edge`, `failover`, `queues` and `release` take further options".into())
+        }
+        Benchmark::Api if publish => Err("`api` does not take --publish".into()),
+        Benchmark::Api => Ok(Args::Api),
+        Benchmark::Cache => Ok(Args::Cache { publish }),
         Benchmark::Comparison(comparison) => Ok(Args::Comparison {
             comparison,
             publish,
             options,
         }),
-        Benchmark::Reshard => Ok(Args::Reshard { images }),
+        Benchmark::Reshard => Ok(Args::Reshard { images, publish }),
     }
 }
 
 fn run(args: Args) -> anyhow::Result<()> {
     match args {
-        Args::Local(run) => run(),
+        Args::Api => api::bench(),
+        Args::Cache { publish } => {
+            cache::bench(&results::start("cache")?)?;
+            results::finish("cache", publish)
+        }
         Args::Comparison {
             comparison,
             publish,
             options,
         } => compare(comparison, publish, &options),
-        Args::Reshard { images } => soak::reshard(images),
+        Args::Reshard { images, publish } => {
+            soak::reshard(images)?;
+            results::finish("reshard", publish)
+        }
     }
 }
 
@@ -234,11 +247,10 @@ fn compare(comparison: Comparison, publish: bool, options: &[OsString]) -> anyho
     })?;
 
     let tools = build(&layout, progress)?;
-    let results = root.join("target/bench").join(name).with_extension("json");
     command::run_visibly(
         Command::new(cargo::program(&built, PROGRAM)?)
             .arg("--out")
-            .arg(&results)
+            .arg(results::start(name)?)
             .arg(name)
             .args(tools)
             .args(options)
@@ -246,19 +258,7 @@ fn compare(comparison: Comparison, publish: bool, options: &[OsString]) -> anyho
             .current_dir(&root),
         LIMIT,
     )?;
-    print_result(&generate::table_of_benchmark(&results)?);
-    if publish {
-        let folder = root.join("docs/benchmarks");
-        let published = folder.join(name).with_extension("json");
-        fs::create_dir_all(&folder)?;
-        fs::copy(&results, &published)
-            .with_context(|| format!("failed to write {}", published.display()))?;
-        print_result(&format!(
-            "stored in {}; `cargo xtask gen` writes docs/benchmarks.md",
-            published.display()
-        ));
-    }
-    Ok(())
+    results::finish(name, publish)
 }
 
 #[cfg(test)]
@@ -271,17 +271,26 @@ mod tests {
 
     #[test]
     fn each_benchmark_takes_only_its_own_options() {
-        assert!(matches!(parsed(&["cache"]), Ok(Args::Local(_))));
+        assert!(matches!(
+            parsed(&["cache", "--publish"]),
+            Ok(Args::Cache { publish: true })
+        ));
         let installed = parsed(&["reshard"]);
-        assert!(matches!(installed, Ok(Args::Reshard { images: None })));
+        assert!(matches!(installed, Ok(Args::Reshard { images: None, .. })));
         let optimised = parsed(&["reshard", "--release"]);
-        assert!(matches!(optimised, Ok(Args::Reshard { images: Some(_) })));
+        assert!(matches!(
+            optimised,
+            Ok(Args::Reshard {
+                images: Some(_),
+                ..
+            })
+        ));
         assert!(matches!(
             parsed(&["edge", "--publish", "--", "--switches", "10"]),
             Ok(Args::Comparison { publish: true, options, .. }) if options == ["--switches", "10"]
         ));
         for words in [
-            &["cache", "--publish"][..],
+            &["api", "--publish"][..],
             &["cache", "--release"],
             &["edge", "--release"],
             &["reshard", "--", "--switches"],

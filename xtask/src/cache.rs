@@ -1,20 +1,32 @@
 //! Long tests and the benchmark of the cache proxy. They run on loopback, without Kubernetes.
 
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
 
 use crate::cluster::packages::{self, Package, REDIS};
 use crate::progress::Progress;
-use crate::{cargo, command, workspace};
+use crate::{bench, cargo, command, workspace};
 
 const NUTCRACKER: Package = ("nutcracker", "/usr/sbin/nutcracker");
+const HAPROXY: Package = ("haproxy", "/usr/sbin/haproxy");
+/// The libraries for Ruby and PHP come from Debian, which also has their interpreters.
+const LIBRARIES: [Package; 7] = [
+    ("ruby-sidekiq", "/usr/bin/sidekiq"),
+    ("ruby-activesupport", "/usr/share/doc/ruby-activesupport"),
+    ("php-cli", "/usr/bin/php"),
+    ("php-redis", "/usr/share/doc/php-redis"),
+    ("php-illuminate-cache", "/usr/share/php/Illuminate/Cache"),
+    ("php-illuminate-redis", "/usr/share/php/Illuminate/Redis"),
+    REDIS,
+];
 /// Each takes some minutes on two idle cores, with the compilation.
 const LIMIT: Duration = Duration::from_hours(2);
 
 /// Runs the client libraries, and all other tests with larger numbers.
 pub(crate) fn soak() -> Result<()> {
-    packages::ensure(&[REDIS], Progress::new())?;
+    packages::ensure(&LIBRARIES, Progress::new())?;
     let mut cargo = cargo::command(&workspace::root());
     cargo
         .args(["test", "--locked", "--package", "orlop-cache"])
@@ -25,13 +37,14 @@ pub(crate) fn soak() -> Result<()> {
     command::run_visibly(&mut cargo, LIMIT)
 }
 
-/// Prints the tables of `docs/cache-proxy.md`.
-pub(crate) fn bench() -> Result<()> {
-    packages::ensure(&[REDIS, NUTCRACKER], Progress::new())?;
+/// Appends the figures to the file `rows`.
+pub(crate) fn bench(rows: &Path) -> Result<()> {
+    packages::ensure(&[REDIS, HAPROXY, NUTCRACKER], Progress::new())?;
     let mut cargo = cargo::command(&workspace::root());
     cargo
         .args(["bench", "--locked", "--package", "orlop-cache"])
         .args(["--bench", "peers"])
+        .env(bench::results::ROWS, rows)
         // Benchmarks always unwind. With `abort` for the proxy, everything would be compiled twice.
         .args(["--config", "profile.release.panic='unwind'"]);
     command::run_visibly(&mut cargo, LIMIT)

@@ -19,7 +19,7 @@ use crate::test::{
     AT_ONCE, Job, Needs, Pool, Priority, Programs, Report, disruptions_of_broker, runs_alone,
     with_kubeconfig, with_services,
 };
-use crate::{api, cache, cargo, conda, delivery, released, up, workspace};
+use crate::{api, bench, cache, cargo, conda, delivery, released, up, workspace};
 
 /// For one test. The longest ones take some hours.
 const LIMIT: Duration = Duration::from_hours(12);
@@ -41,6 +41,10 @@ pub(crate) const VERB: Verb = Verb {
             (
                 "cache",
                 "The cache proxy with client libraries and a long history",
+            ),
+            (
+                "cache-faults",
+                "Caches with killed primaries, a cut zone, an endless script and full shards",
             ),
             (
                 "complete",
@@ -159,10 +163,11 @@ struct Soak {
 
 type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
 
-const SOAKS: [(&str, Kind); 18] = [
+const SOAKS: [(&str, Kind); 19] = [
     ("api", Kind::Api),
     ("brokers", Kind::Tests(&BROKERS)),
     ("cache", Kind::Cache),
+    ("cache-faults", Kind::Tests(&CACHE_FAULTS)),
     ("complete", Kind::Tests(&COMPLETE)),
     ("database", Kind::Tests(&DATABASE)),
     ("delivery", Kind::Tests(&DELIVERY)),
@@ -198,6 +203,11 @@ const BROKERS: Soak = Soak {
     ],
     // The stories mostly wait for idle workers.
     at_once: 3,
+    ..LIVE
+};
+
+const CACHE_FAULTS: Soak = Soak {
+    tests: &["alone::caches::"],
     ..LIVE
 };
 
@@ -306,7 +316,8 @@ const RESHARD: Soak = Soak {
         progress.step("compile the operator", || {
             cargo::build(&workspace::root(), &operator, Profile::Dev)
         })?;
-        Ok(Vec::new())
+        let rows = bench::results::start("reshard")?.display().to_string();
+        Ok(vec![(bench::results::ROWS.to_owned(), rows)])
     },
     images: Some(Profile::Release),
     priority: Priority::Highest,

@@ -1,6 +1,6 @@
 //! Benchmarks that run Orlop and other tools side by side on one cluster.
 //!
-//! Each benchmark prints what it measures and writes it to a file ([`result::Benchmark`]). The verb
+//! Each benchmark prints what it measures and writes it to a file ([`result::Row`]). The verb
 //! `cargo xtask bench` builds the other tools and starts this program.
 
 mod edge;
@@ -17,7 +17,7 @@ use clap::{Parser, Subcommand};
 #[derive(Parser)]
 #[command(about = "Benchmarks of Orlop beside other tools")]
 struct Cli {
-    /// File for the results, as JSON
+    /// File for the results, with one line of JSON for each figure
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
     #[command(subcommand)]
@@ -39,15 +39,15 @@ enum Benchmark {
 #[tokio::main(worker_threads = 2)]
 async fn main() -> Result<()> {
     let Cli { out, benchmark } = Cli::parse();
-    let (name, rows) = match benchmark {
-        Benchmark::Edge(args) => ("edge", edge::run(&args).await?),
-        Benchmark::Failover(args) => ("failover", failover::run(&args).await?),
-        Benchmark::Queues(args) => ("queues", queues::run(&args).await?),
-        Benchmark::Release(args) => ("release", release::run(&args).await?),
+    let rows = match benchmark {
+        Benchmark::Edge(args) => edge::run(&args).await?,
+        Benchmark::Failover(args) => failover::run(&args).await?,
+        Benchmark::Queues(args) => queues::run(&args).await?,
+        Benchmark::Release(args) => release::run(&args).await?,
     };
-    let text = result::Benchmark::of(name, rows).to_json()?;
-    if let Some(folder) = out.parent() {
-        std::fs::create_dir_all(folder)?;
-    }
+    let lines = rows
+        .iter()
+        .map(|row| Ok(serde_json::to_string(row)? + "\n"));
+    let text: String = lines.collect::<Result<_>>()?;
     std::fs::write(&out, text).with_context(|| format!("failed to write {}", out.display()))
 }

@@ -52,10 +52,7 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
 /// All generated files by their path in the repository.
 fn files(root: &Path) -> anyhow::Result<BTreeMap<PathBuf, String>> {
     let mut files = BTreeMap::new();
-    for definition in orlop_crds::definitions()
-        .into_iter()
-        .map(orlop_crds::compact)
-    {
+    for definition in orlop_crds::compact_definitions() {
         let name = definition.metadata.name.as_deref().unwrap_or_default();
         let yaml = serde_saphyr::to_string(&definition)
             .with_context(|| format!("failed to write the definition of {name}"))?;

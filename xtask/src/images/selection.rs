@@ -13,7 +13,7 @@ const OF_OPERATOR: [(&str, &[&str]); 10] = [
     ("orlop-postgres", &["postgres"]),
     ("orlop-rabbitmq", &["rabbitmq"]),
     ("orlop-valkey", &["valkey"]),
-    ("orlop-cache", &["valkey", "CacheTier"]),
+    ("orlop-cache", &["caches", "CacheTier"]),
     ("orlop-worker", &["workers", "WorkerPool"]),
     ("orlop-api", &["api", "apis"]),
     ("orlop-kafka", &["kafka"]),

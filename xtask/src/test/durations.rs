@@ -10,12 +10,13 @@ use crate::workspace;
 
 /// Beginnings of the names of long jobs that use one core at most. They start first in the first run on
 /// a machine.
-const EXPECTED_LONG: [&str; 7] = [
+const EXPECTED_LONG: [&str; 8] = [
     "operator/schema/",
     "stories::application_jobs::",
     "stories::database_recovery::",
     "stories::broker_cluster::",
     "stories::cache_changes::",
+    "stories::cache_replicated::a_cache_without",
     "stories::shop::",
     "stories::workers::",
 ];

@@ -36,8 +36,6 @@ pub struct Writes {
     pub reconnects: usize,
     /// Longest time from the schedule of a write to its reply or error.
     pub longest_wait: Duration,
-    /// When that write was due, since the start of the load.
-    pub longest_wait_at: Duration,
     pub took: Duration,
     /// The first errors of each connection, with their times since the start of the load.
     errors: Vec<(Duration, String)>,
@@ -140,7 +138,6 @@ impl Writes {
             failed: 0,
             reconnects: 0,
             longest_wait: Duration::ZERO,
-            longest_wait_at: Duration::ZERO,
             took: Duration::ZERO,
             errors: Vec::new(),
         }
@@ -150,15 +147,9 @@ impl Writes {
         self.acknowledged.numbers.extend(other.acknowledged.numbers);
         self.failed += other.failed;
         self.reconnects += other.reconnects;
-        self.note_wait(other.longest_wait, other.longest_wait_at);
+        self.longest_wait = self.longest_wait.max(other.longest_wait);
         self.errors.extend(other.errors);
         self.errors.sort();
-    }
-
-    fn note_wait(&mut self, wait: Duration, at: Duration) {
-        if wait > self.longest_wait {
-            (self.longest_wait, self.longest_wait_at) = (wait, at);
-        }
     }
 
     fn print(&self) {
@@ -212,7 +203,7 @@ impl Writer {
             };
             let written = self.write(number).await;
             let writes = &mut self.writes;
-            writes.note_wait(due.elapsed(), due - began);
+            writes.longest_wait = writes.longest_wait.max(due.elapsed());
             match written {
                 Ok(()) => writes.acknowledged.numbers.push(number),
                 Err(error) => {

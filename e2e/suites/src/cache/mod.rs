@@ -6,15 +6,19 @@ mod proxy;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
     time::Duration,
 };
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::{
     apps::v1::{Deployment, StatefulSet},
-    core::v1::{Pod, Secret},
+    core::v1::{PersistentVolumeClaim, Pod, Secret},
 };
-use kube::{ResourceExt as _, api::ListParams};
+use kube::{
+    ResourceExt as _,
+    api::{DeleteParams, ListParams},
+};
 use orlop_crds::{
     CacheTier,
     cache_tier::{CacheNode, CacheRole},
@@ -66,7 +70,7 @@ impl Cache {
         let what = format!("{} is ready with {size}", self.name);
         let nodes = eventually(within, &what, async || {
             let cache = self.object().await?;
-            let valkey = &cache.spec.valkey;
+            let valkey = cache.spec.valkey.as_ref().context("it is external")?;
             let declared = (valkey.shards(), valkey.replicas_per_shard());
             ensure!(declared == (shards, replicas), "its spec has {declared:?}");
             ready_nodes(cache)
@@ -89,6 +93,69 @@ impl Cache {
             Ok(())
         })
         .await
+    }
+
+    /// The pod of the only primary, and its zone.
+    pub async fn primary(&self) -> Result<(Pod, String)> {
+        let nodes = self
+            .object()
+            .await?
+            .status
+            .map(|it| it.nodes)
+            .unwrap_or_default();
+        let primary = nodes.iter().find(|it| it.role == Some(CacheRole::Primary));
+        let primary = primary.with_context(|| format!("no primary in {}", describe(&nodes)))?;
+        let pod = self
+            .namespace
+            .api()
+            .get(&format!("{}-0", primary.name))
+            .await?;
+        Ok((pod, primary.zone.clone().unwrap_or_default()))
+    }
+
+    /// Waits until another process than this one is the primary, and the cache is ready.
+    pub async fn replaces(&self, old: &Pod) -> Result<()> {
+        let process = |pod: &Pod| {
+            pod.status
+                .as_ref()?
+                .container_statuses
+                .as_ref()?
+                .first()?
+                .container_id
+                .clone()
+        };
+        eventually(
+            WAIT_MAX,
+            "the cache is ready with a new primary",
+            async || {
+                let (primary, _) = self.primary().await?;
+                ensure!(process(&primary) != process(old), "it has the old one");
+                // The status may be older than the pod, so the node is asked too.
+                let address = primary.status.and_then(|it| it.pod_ip);
+                let address: IpAddr = address.context("it has no address")?.parse()?;
+                let node = ProxyClient::at((address, 6379).into(), &self.password().await?)?;
+                let info: String = node.query(redis::cmd("INFO").arg("replication")).await?;
+                ensure!(info.contains("role:master"), "the status is outdated");
+                let pod = self.namespace.api::<Pod>().get(&old.name_any()).await?;
+                let is_new = process(&pod).is_some_and(|it| Some(it) != process(old));
+                ensure!(is_new, "the old one has not been started again");
+                self.ready_nodes().await.map(drop)
+            },
+        )
+        .await
+    }
+
+    /// Kills a node and deletes its volume, so that it comes back empty.
+    pub async fn empty(&self, node: &Pod) -> Result<()> {
+        let (name, now) = (node.name_any(), DeleteParams::default());
+        let claims = self.namespace.api::<PersistentVolumeClaim>();
+        claims.delete(&format!("data-{name}"), &now).await?;
+        crate::process::kill(node)?;
+        self.namespace
+            .api::<Pod>()
+            .delete(&name, &now.grace_period(0))
+            .await?;
+        Ok(())
     }
 
     /// Pods of the nodes, without those of the proxy.
@@ -165,7 +232,10 @@ fn ensure_complete(nodes: &[CacheNode], wanted: &BTreeSet<String>, shards: i32) 
         let is_primary = |it: &&CacheNode| it.shard == shard && it.role == Some(CacheRole::Primary);
         let primaries: Vec<_> = nodes.iter().filter(is_primary).collect();
         ensure!(primaries.len() == 1, "shard {shard} must have one primary");
-        let slots = primaries[0].slots.unwrap_or_default();
+        // The primary of a cache without shards shows no slots.
+        let slots = primaries[0]
+            .slots
+            .unwrap_or(if shards == 1 { SLOTS } else { 0 });
         let share = SLOTS / shards..=SLOTS / shards + 1;
         ensure!(
             share.contains(&slots),

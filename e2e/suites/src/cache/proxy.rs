@@ -46,7 +46,8 @@ impl ProxyClient {
         Ok(client)
     }
 
-    fn at(address: SocketAddr, password: &str) -> Result<Self> {
+    /// A client of one pod of the proxy.
+    pub fn at(address: SocketAddr, password: &str) -> Result<Self> {
         let credentials = RedisConnectionInfo::default()
             .set_username(USER)
             .set_password(password);

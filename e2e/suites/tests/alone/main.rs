@@ -1,6 +1,7 @@
 //! Tests that run one by one, because they disturb the whole cluster or measure it.
 
 mod brokers;
+mod caches;
 mod causes;
 mod databases;
 mod killed_operator;

@@ -1,6 +1,6 @@
 //! The benchmark of a cache that changes its size under load: `cargo xtask bench reshard`.
 
-use std::time::Duration;
+use std::{io::Write as _, time::Duration};
 
 use anyhow::{Context as _, Result, ensure};
 use futures::{StreamExt as _, future::try_join};
@@ -8,7 +8,7 @@ use kube::runtime::{WatchStreamExt as _, watcher};
 use orlop_crds::CacheTier;
 use orlop_suites::{
     Cache, Keys, LocalOperator, ProxyClient, TestNamespace, WAIT_MAX, WriteRate, figure, fixture,
-    in_namespace, with,
+    in_namespace, observe_for, with,
 };
 use serde_json::json;
 use tokio::{
@@ -26,9 +26,11 @@ const RATE: WriteRate = WriteRate {
     per_second: 2000,
     connections: 50,
 };
-/// The writes that are due in the last moment of a load are not sent.
-const PER_SECOND_MIN: u128 = 1960;
-const WAIT_GOAL: Duration = Duration::from_secs(1);
+/// Time for which the same load runs without a change. The limits are ratios to it, so that they do not
+/// depend on the machine.
+const BASELINE: Duration = Duration::from_secs(30);
+/// Rate during a change, in percent. The writes that are due in the last moment of a load are not sent.
+const RATE_PERCENT_MIN: u128 = 95;
 /// Limit of one change. The fixture has room for the writes of this time.
 const CHANGED_WITHIN: Duration = Duration::from_mins(8);
 const SIZES: [(&str, i32); 2] = [("growth", 6), ("shrinking", 3)];
@@ -47,9 +49,10 @@ const KILLS_MIN: usize = 3;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "cargo xtask bench reshard"]
-async fn no_write_is_lost_or_waits_long_while_a_cache_is_resized_and_restarted() -> Result<()> {
+async fn no_write_is_lost_and_the_rate_holds_while_a_cache_is_resized_and_restarted() -> Result<()>
+{
     in_namespace("reshard", async |namespace| {
-        let mut bench = Bench::start(namespace).await?;
+        let mut bench = Bench::start(namespace, "reshard").await?;
         let cache = bench.cache.clone();
         for (name, shards) in SIZES {
             let work = resize(namespace, shards);
@@ -70,9 +73,10 @@ async fn no_write_is_lost_or_waits_long_while_a_cache_is_resized_and_restarted()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "cargo xtask bench reshard"]
-async fn no_write_is_lost_or_waits_long_while_the_operator_is_killed_at_each_step() -> Result<()> {
+async fn no_write_is_lost_and_the_rate_holds_while_the_operator_is_killed_at_each_step()
+-> Result<()> {
     let test = in_namespace("reshard-kills", async |namespace| {
-        let mut bench = Bench::start(namespace).await?;
+        let mut bench = Bench::start(namespace, "reshard.killed").await?;
         LocalOperator::replace(&namespace.cluster, async |operator| {
             for (name, shards) in SIZES {
                 let name = format!("reshard.killed.{name}");
@@ -92,22 +96,33 @@ struct Bench {
     cache: Cache,
     proxy: ProxyClient,
     stored: Vec<Keys>,
+    case: &'static str,
+    /// Rate without a change.
+    baseline: Option<u128>,
     missed: Vec<String>,
 }
 
 impl Bench {
-    async fn start(namespace: &TestNamespace) -> Result<Self> {
+    async fn start(namespace: &TestNamespace, case: &'static str) -> Result<Self> {
         namespace.apply(&fixture(FIXTURE)?).await?;
         let cache = Cache::of(namespace, CACHE);
         cache.reaches(3, 1, WAIT_MAX).await?;
         let proxy = ProxyClient::of(&cache).await?;
         let stored = vec![proxy.fill("before", KEYS).await?];
-        Ok(Self {
+        let mut bench = Self {
             cache,
             proxy,
             stored,
+            case,
+            baseline: None,
             missed: Vec::new(),
-        })
+        };
+        let rest = async {
+            observe_for(BASELINE, "the load without a change").await;
+            Ok(())
+        };
+        bench.measure(&format!("{case}.no-change"), rest).await?;
+        Ok(bench)
     }
 
     /// Runs a change under load, and compares the writes with the goals.
@@ -117,16 +132,30 @@ impl Bench {
         figure(&format!("{name}.lost"), lost.len(), "writes");
         self.note(writes.acknowledged.ensure_none_is(&lost));
         self.note(writes.ensure_none_failed());
-        let (wait, at) = (writes.longest_wait, writes.longest_wait_at);
-        if wait > WAIT_GOAL {
-            let missed = format!("{name}: the write after {at:.1?} has waited for {wait:.2?}");
-            self.missed.push(missed);
-        }
         let rate = writes.per_second();
-        if rate < PER_SECOND_MIN {
-            let missed = format!("{name}: only {rate} writes/s were acknowledged");
-            self.missed.push(missed);
+        let percent = 100 * rate / *self.baseline.get_or_insert(rate.max(1));
+        if percent < RATE_PERCENT_MIN {
+            self.missed.push(format!(
+                "{name}: the rate was {percent} % of that without a change"
+            ));
         }
+        let step = name.rsplit('.').next().unwrap_or(name).replace('-', " ");
+        record(
+            self.case,
+            &step,
+            &[
+                ("duration", writes.took.as_secs().into(), "s"),
+                ("acknowledged writes", rate, "/s"),
+                ("share of the rate without a change", percent, "%"),
+                (
+                    "longest wait of a write",
+                    writes.longest_wait.as_millis(),
+                    "ms",
+                ),
+                ("failed writes", writes.failed as u128, ""),
+                ("lost writes", lost.len() as u128, ""),
+            ],
+        )?;
         self.stored.push(writes.acknowledged);
         Ok(())
     }
@@ -149,6 +178,25 @@ impl Bench {
         let missed = goal.err().map(|error| format!("{error:#}"));
         self.missed.extend(missed);
     }
+}
+
+/// Appends figures to the file from which `cargo xtask bench` makes its tables.
+fn record(case: &str, step: &str, figures: &[(&str, u128, &str)]) -> Result<()> {
+    let Some(path) = std::env::var_os("ORLOP_BENCH_ROWS") else {
+        return Ok(());
+    };
+    let case = if case == "reshard" {
+        "3 to 6 to 3 shards under load"
+    } else {
+        "with the operator killed at each step"
+    };
+    let mut file = std::fs::OpenOptions::new().append(true).open(path)?;
+    for (metric, value, unit) in figures {
+        let row =
+            json!({"party": step, "case": case, "metric": metric, "value": value, "unit": unit});
+        writeln!(file, "{row}")?;
+    }
+    Ok(())
 }
 
 async fn resize(namespace: &TestNamespace, shards: i32) -> Result<()> {

@@ -10,8 +10,8 @@ use futures::future::try_join_all;
 use k8s_openapi::api::core::v1::Pod;
 use kube::{ResourceExt as _, api::DeleteParams};
 use orlop_suites::{
-    Cache, ClusterClient, ProxyClient, WAIT_MAX, eventually, eventually_intact, figure,
-    figure_seconds, fixture, in_namespace, process,
+    Cache, ClusterClient, ProxyClient, TestNamespace, WAIT_MAX, eventually, eventually_intact,
+    figure, figure_seconds, fixture, in_namespace, process,
 };
 use serde_json::Value;
 use tokio::{
@@ -79,6 +79,7 @@ async fn a_cache_recovers_with_its_keys_after_all_nodes_were_killed_and_deleted(
         let password = tier.secret("binding", "password").await?;
 
         let through_proxy = ProxyClient::of(&cache).await?.fill("plain", 100).await?;
+        conflicts_are_explained(namespace, &cache).await?;
         let writer = Writer::start(&cache, &password);
         writer.has_written(WRITES_MIN).await?;
         let pods = namespace.api::<Pod>();
@@ -126,6 +127,28 @@ async fn a_cache_recovers_with_its_keys_after_all_nodes_were_killed_and_deleted(
         })
         .await
     })
+    .await
+}
+
+async fn conflicts_are_explained(namespace: &TestNamespace, cache: &Cache) -> Result<()> {
+    let proxy = ProxyClient::of(cache).await?;
+    for words in [&["RENAME", "a", "b"][..], &["SELECT", "1"]] {
+        let reply = proxy.query::<()>(redis::Cmd::new().arg(words)).await;
+        ensure!(reply.is_err(), "{words:?} was executed");
+    }
+    eventually(
+        WAIT_MAX,
+        "`orlop why` names the refused commands",
+        async || {
+            let why = namespace
+                .cluster
+                .orlop(&["why", CACHE, "-n", namespace.name()])
+                .await?;
+            let facts = ["CROSSSLOT", "another database", "mode: Replicated"];
+            ensure!(facts.iter().all(|it| why.contains(it)), "{why}");
+            Ok(())
+        },
+    )
     .await
 }
 

@@ -7,6 +7,7 @@ mod broker;
 mod broker_cluster;
 mod cache;
 mod cache_changes;
+mod cache_replicated;
 mod causes;
 mod data_tier;
 mod database;
