@@ -32,6 +32,10 @@ pub(crate) const VERB: Verb = Verb {
                 "--push REGISTRY",
                 "The registry to push the images to, from which that cluster pulls them",
             ),
+            (
+                "--like CONDITION",
+                "Let the local Kubernetes imitate another cluster; see docs/local-cluster.md",
+            ),
             ("--cluster-only", "Only start the local Kubernetes"),
             ("--compile-only", "Only compile the local Kubernetes"),
             (
@@ -47,6 +51,7 @@ struct Args {
     example: PathBuf,
     /// Context and registry.
     other_cluster: Option<(String, String)>,
+    like: Vec<String>,
     cluster_only: bool,
     compile_only: bool,
     profile: Profile,
@@ -55,10 +60,12 @@ struct Args {
 fn parse(mut parser: Parser) -> Result<Args, Error> {
     let (mut example, mut context, mut registry) = (None, None, None);
     let (mut cluster_only, mut compile_only, mut profile) = (false, false, Profile::Dev);
+    let mut like = Vec::new();
     while let Some(argument) = parser.next()? {
         match argument {
             Arg::Long("context") => context = Some(text(&mut parser)?),
             Arg::Long("push") => registry = Some(text(&mut parser)?),
+            Arg::Long("like") => like.push(text(&mut parser)?),
             Arg::Long("cluster-only") => cluster_only = true,
             Arg::Long("compile-only") => compile_only = true,
             Arg::Long("release") => profile = Profile::Release,
@@ -77,6 +84,7 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
     Ok(Args {
         example: example.unwrap_or_else(|| "examples/shop".into()),
         other_cluster,
+        like,
         cluster_only,
         compile_only,
         profile,
@@ -88,6 +96,9 @@ fn run(args: &Args) -> anyhow::Result<()> {
     let progress = Progress::new();
     if args.compile_only {
         return go::cluster(&layout, progress).map(drop);
+    }
+    if args.other_cluster.is_none() {
+        cluster::imitate(&layout, &args.like)?;
     }
     if args.cluster_only {
         cluster::up(&layout, progress)?;

@@ -11,6 +11,7 @@ pub(crate) mod images;
 mod layout;
 mod leftovers;
 mod lifecycle;
+mod like;
 mod liveness;
 mod mounts;
 mod network;
@@ -24,5 +25,6 @@ pub(crate) mod zone;
 
 pub(crate) use layout::{Layout, Node};
 pub(crate) use lifecycle::{down, up};
+pub(crate) use like::imitate;
 pub(crate) use process::LAUNCH;
 pub(crate) use proxy::proxy_exceptions;
