@@ -72,6 +72,22 @@ impl Lists {
         folder::files(folder, &["deb"])
     }
 
+    /// Downloads a package without its dependencies into `folder`.
+    pub(super) fn package(&self, package: &str, folder: &Path) -> Result<Vec<PathBuf>> {
+        folder::create_empty(folder)?;
+        let mut download = self.apt_get("download", &[package.to_owned()]);
+        command::run(download.current_dir(folder), LIMIT)?;
+        folder::files(folder, &["deb"])
+    }
+
+    /// The day on which the first list was published, as `20261030`.
+    pub(super) fn day(&self) -> Result<Option<String>> {
+        let files = folder::list(&self.folder.join("lists"))?;
+        let is_release = |file: &&PathBuf| file.to_string_lossy().ends_with("Release");
+        let release = files.iter().find(is_release).map(fs::read_to_string);
+        Ok(release.transpose()?.as_deref().and_then(day))
+    }
+
     fn apt_get(&self, verb: &str, packages: &[String]) -> Command {
         let mut apt = Command::new("apt-get");
         apt.arg(verb)
@@ -90,6 +106,16 @@ impl Lists {
         }
         apt
     }
+}
+
+/// Reads `Date: Fri, 30 Oct 2026 08:08:01 UTC`.
+fn day(release: &str) -> Option<String> {
+    const MONTHS: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec";
+    let date = release.lines().find_map(|it| it.strip_prefix("Date:"))?;
+    let mut words = date.split_whitespace().skip(1);
+    let (day, month, year) = (words.next()?, words.next()?, words.next()?);
+    let month = MONTHS.split(' ').position(|name| name == month)? + 1;
+    Some(format!("{year}{month:02}{day:0>2}"))
 }
 
 fn option(name: &str, path: &Path) -> OsString {
@@ -127,11 +153,11 @@ fn write_private(path: &Path, text: &str) -> Result<()> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
 
     /// A mirror with three packages and without a signature.
-    fn mirror(name: &str) -> PathBuf {
+    pub(in crate::images) fn mirror(name: &str) -> PathBuf {
         let mirror = std::env::temp_dir().join(format!("orlop-{name}-{}", std::process::id()));
         folder::create_empty(&mirror).unwrap();
         let packages = [
@@ -162,6 +188,8 @@ mod tests {
         let files = download("server=1.*").unwrap();
         let contents = files.iter().map(|file| fs::read_to_string(file).unwrap());
         assert_eq!(contents.collect::<Vec<_>>(), ["dash", "server"]);
+        let alone = lists.package("server", &mirror.join("alone")).unwrap();
+        assert_eq!(alone.len(), 1);
         let error = download("server=2.*").unwrap_err().to_string();
         assert!(error.contains("'2.*' for 'server'"), "{error}");
         folder::remove(&mirror).unwrap();

@@ -19,7 +19,10 @@ use crate::progress::Progress;
 use crate::{command, folder, parallel};
 
 /// Must be increased if this file creates another layer from the same definition.
-const FORMAT: u32 = 2;
+const FORMAT: u32 = 3;
+
+/// The package with `os-release` and `debian_version`. Its dependencies are only for its scripts.
+const OF_RELEASE: &str = "base-files";
 
 /// For unpacking one package.
 const LIMIT: Duration = Duration::from_mins(5);
@@ -34,11 +37,12 @@ pub(super) struct Base {
 /// Creates the bases that are missing in `store/base`. Suites are processed at the same time, because
 /// much of the time is spent waiting for the mirror.
 pub(super) fn prepare(definitions: &[Definition], store: &Path, progress: Progress) -> Result<()> {
-    let mut missing: BTreeMap<&str, BTreeMap<_, _>> = BTreeMap::new();
+    let mut missing: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
     for definition in definitions {
         let directory = directory(definition, store)?;
         if !directory.exists() {
-            let of_suite = missing.entry(&definition.suite).or_default();
+            let suite = (&definition.suite, definition.snapshot.as_deref());
+            let of_suite = missing.entry(suite).or_default();
             of_suite.insert(directory, definition);
         }
     }
@@ -47,10 +51,10 @@ pub(super) fn prepare(definitions: &[Definition], store: &Path, progress: Progre
     }
     packages::ensure(&packages::OF_IMAGES, progress)?;
     let missing: Vec<_> = missing.into_iter().collect();
-    parallel::each(&missing, &|(suite, bases)| {
+    parallel::each(&missing, &|((suite, snapshot), bases)| {
         progress.step(&format!("unpack packages of Debian {suite}"), || {
             let folder = store.join("apt").join(suite);
-            let lists = Lists::download(&debian::sources(suite, progress)?, &folder)?;
+            let lists = debian::lists(suite, *snapshot, &folder, progress)?;
             for (directory, definition) in bases {
                 create(definition, &lists, directory)
                     .with_context(|| format!("failed to create the base of {}", definition.name))?;
@@ -83,6 +87,7 @@ fn key(definition: &Definition) -> Result<String> {
         format: u32,
         architecture: &'a str,
         suite: &'a str,
+        snapshot: Option<&'a str>,
         packages: &'a [String],
         keep: Vec<&'a str>,
         leave_out: Vec<&'a str>,
@@ -91,6 +96,7 @@ fn key(definition: &Definition) -> Result<String> {
         format: FORMAT,
         architecture: std::env::consts::ARCH,
         suite: &definition.suite,
+        snapshot: definition.snapshot.as_deref(),
         packages: &definition.packages,
         keep: definition.keep.iter().map(Pattern::as_str).collect(),
         leave_out: definition.leave_out.iter().map(Pattern::as_str).collect(),
@@ -105,7 +111,8 @@ fn create(definition: &Definition, lists: &Lists, directory: &Path) -> Result<()
     let unfinished = directory.with_extension("unfinished");
     folder::create_empty(&unfinished)?;
     let downloads = unfinished.join("packages");
-    let archives = lists.packages(&definition.packages, &downloads)?;
+    let mut archives = lists.packages(&definition.packages, &downloads)?;
+    archives.extend(lists.package(OF_RELEASE, &downloads.join(OF_RELEASE))?);
     let mut packages = Vec::new();
     let unpacked = archives.iter().map(|archive| {
         let package = unpack(archive)?;
@@ -114,6 +121,9 @@ fn create(definition: &Definition, lists: &Lists, directory: &Path) -> Result<()
         Ok(package)
     });
     let layer = Layer::of_packages(unpacked, &definition.keep, &definition.leave_out)?;
+    // Another package may depend on that of the release.
+    packages.sort();
+    packages.dedup();
     write(&unfinished.join("layer.tar"), &layer.tar)?;
     let facts = Facts {
         diff_id: layer.diff_id,

@@ -15,6 +15,8 @@ pub(super) struct Definition {
     pub(super) name: String,
     pub(super) description: String,
     pub(super) suite: String,
+    /// Time of the suite's state, as snapshot.debian.org names it. `None` means the newest one.
+    pub(super) snapshot: Option<String>,
     /// Each package with its version, as apt expects it: `nginx=1.30.*`.
     pub(super) packages: Vec<String>,
     pub(super) keep: Vec<Pattern>,
@@ -112,6 +114,9 @@ type Versions = BTreeMap<String, BTreeMap<String, String>>;
 struct Common {
     keep: Vec<String>,
     user: u32,
+    /// By suite.
+    #[serde(default)]
+    snapshots: BTreeMap<String, String>,
     /// Defaults for the variables in an image's own definition.
     env: BTreeMap<String, String>,
     files: Vec<File>,
@@ -168,16 +173,8 @@ fn complete(
         .iter()
         .map(|package| pin(package, &suite, versions))
         .collect::<Result<_>>()?;
-    let keep = common
-        .keep
-        .iter()
-        .chain(&keep)
-        .map(|text| pattern(text))
-        .collect::<Result<_>>()?;
-    let leave_out = leave_out
-        .iter()
-        .map(|text| pattern(text))
-        .collect::<Result<_>>()?;
+    let keep = patterns(common.keep.iter().chain(&keep))?;
+    let leave_out = patterns(leave_out.iter())?;
     let env = common.env.iter().chain(&env).collect::<BTreeMap<_, _>>();
     let files = common
         .files
@@ -194,6 +191,7 @@ fn complete(
     Ok(Definition {
         name,
         description,
+        snapshot: common.snapshots.get(&suite).cloned(),
         suite,
         packages,
         keep,
@@ -223,8 +221,10 @@ fn pin(package: &str, suite: &str, versions: &Versions) -> Result<String> {
     Ok(format!("{package}={version}"))
 }
 
-fn pattern(text: &str) -> Result<Pattern> {
-    Pattern::new(text).with_context(|| format!("{text:?} is not a valid pattern"))
+fn patterns<'a>(texts: impl Iterator<Item = &'a String>) -> Result<Vec<Pattern>> {
+    texts
+        .map(|text| Pattern::new(text).with_context(|| format!("{text:?} is not a valid pattern")))
+        .collect()
 }
 
 fn read<T: DeserializeOwned>(path: &Path) -> Result<T> {
@@ -242,6 +242,7 @@ pub(super) mod tests {
         let common = Common {
             keep: Vec::new(),
             user: 65532,
+            snapshots: BTreeMap::new(),
             env: BTreeMap::new(),
             files: Vec::new(),
         };
@@ -273,6 +274,7 @@ pub(super) mod tests {
         let common = Common {
             keep: vec!["tmp".into()],
             user: 7,
+            snapshots: BTreeMap::new(),
             env: BTreeMap::from([("PATH".into(), "/bin".into())]),
             files: Vec::new(),
         };
@@ -332,6 +334,10 @@ pub(super) mod tests {
                 "orlop-worker",
             ]
         );
+        for image in &images {
+            let is_fixed = image.suite == "trixie" || image.snapshot.is_some();
+            assert!(is_fixed, "{} needs a snapshot", image.suite);
+        }
         for file in images.iter().flat_map(|image| &image.files) {
             assert!(file.from.is_file(), "{} is missing", file.from.display());
         }
