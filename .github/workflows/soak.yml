@@ -25,6 +25,7 @@ jobs:
         - database
         - delivery
         - jobs
+        - laptop
         - logs
         - monitoring
         - outages

@@ -15,8 +15,9 @@ use crate::{command, workspace};
 /// The only package with a Kafka client.
 const KAFKA: &str = "orlop-kafka-runtime";
 
-/// The release profile needs about eight minutes for all programs on two cores.
-const BUILD_LIMIT: Duration = Duration::from_mins(40);
+/// The release profile needs about eight minutes for all programs on two cores, and many times as long on
+/// an emulated processor.
+pub(crate) const BUILD_LIMIT: Duration = Duration::from_hours(4);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Profile {

@@ -11,7 +11,7 @@ use anyhow::{Context, Result, bail};
 use crate::cargo::Profile;
 use crate::cluster::{self, Layout};
 use crate::command;
-use crate::images::{self, LOCAL_REGISTRY, Selection};
+use crate::images::{self, Selection};
 use crate::install;
 use crate::progress::Progress;
 
@@ -45,13 +45,10 @@ pub(crate) fn prepare(
         image.tag.clone_from(&tag);
     }
     let chart = source.join("charts/orlop").display().to_string();
-    let current = install::values(&images::built(layout.source()), LOCAL_REGISTRY)?;
+    let current = install::values(&images::built(layout.source()));
     let variables = [
         ("ORLOP_RELEASED_CHART", chart),
-        (
-            "ORLOP_RELEASED_IMAGES",
-            install::values(&released, LOCAL_REGISTRY)?,
-        ),
+        ("ORLOP_RELEASED_IMAGES", install::values(&released)),
         ("ORLOP_IMAGES", current),
     ];
     Ok(variables

@@ -1,6 +1,7 @@
 //! `cargo xtask soak NAME`: runs the tests for which `test` has no time, and tests with larger numbers.
 
 mod coverage;
+mod laptop;
 mod variants;
 
 use std::time::Duration;
@@ -62,6 +63,7 @@ pub(crate) const VERB: Verb = Verb {
                 "jobs",
                 "Jobs with killed workers, broker restarts, alarms and an absent handler",
             ),
+            ("laptop", "The Dockerfile with buildah, and xtask for macOS"),
             ("logs", "Logs and traces, with the collector and OpenSearch"),
             (
                 "monitoring",
@@ -111,6 +113,7 @@ pub(crate) const VERB: Verb = Verb {
         Ok(match kind {
             Kind::Api => api::soak(),
             Kind::Cache => cache::soak(),
+            Kind::Laptop => laptop::soak(),
             Kind::Tests(soak) => run(soak, "", soak.prepare),
             Kind::Upgrade => upgrade(&commits),
         }?)
@@ -141,6 +144,7 @@ fn parse(mut parser: Parser) -> Result<(Kind, Vec<&'static str>), Error> {
 enum Kind {
     Api,
     Cache,
+    Laptop,
     Tests(&'static Soak),
     Upgrade,
 }
@@ -163,7 +167,7 @@ struct Soak {
 
 type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
 
-const SOAKS: [(&str, Kind); 19] = [
+const SOAKS: [(&str, Kind); 20] = [
     ("api", Kind::Api),
     ("brokers", Kind::Tests(&BROKERS)),
     ("cache", Kind::Cache),
@@ -172,6 +176,7 @@ const SOAKS: [(&str, Kind); 19] = [
     ("database", Kind::Tests(&DATABASE)),
     ("delivery", Kind::Tests(&DELIVERY)),
     ("jobs", Kind::Tests(&JOBS)),
+    ("laptop", Kind::Laptop),
     ("logs", Kind::Tests(&LOGS)),
     ("monitoring", Kind::Tests(&MONITORING)),
     ("outages", Kind::Tests(&OUTAGES)),

@@ -1,22 +1,26 @@
 //! `cargo xtask up [EXAMPLE]`: installs Orlop and an example, by default into the local Kubernetes.
 
+mod other_cluster;
+
 use std::path::PathBuf;
 
+use anyhow::ensure;
 use lexopt::{Arg, Error, Parser};
 
-use crate::arguments::{Help, Verb, text};
+use crate::arguments::{Help, Verb, choose, text};
 use crate::cargo::Profile;
 use crate::cluster::{self, Layout};
-use crate::images::{self, Selection};
-use crate::install::{self, Example};
+use crate::images::{self, Architecture, Selection};
+use crate::install::{Example, Installation, Values};
 use crate::parallel::both;
 use crate::progress::{Progress, print_result};
-use crate::target::Target;
+use crate::target::Store;
 use crate::{go, workspace};
+use other_cluster::OtherCluster;
 
 pub(crate) const VERB: Verb = Verb {
     name: "up",
-    about: "Start the local three-zone Kubernetes, install Orlop and an example",
+    about: "Install Orlop and an example into the local three-zone Kubernetes, or into your cluster",
     help: Some(Help {
         usage: "[OPTIONS] [EXAMPLE]",
         arguments: &[
@@ -30,8 +34,14 @@ pub(crate) const VERB: Verb = Verb {
             ),
             (
                 "--push REGISTRY",
-                "The registry to push the images to, from which that cluster pulls them",
+                "The registry from which that cluster pulls the images; optional for kind and Docker Desktop",
             ),
+            (
+                "--platform PLATFORM",
+                "linux/amd64 or linux/arm64, for that cluster [default: that of its nodes]",
+            ),
+            ("--set KEY=VALUE", "A value of the chart, as for helm"),
+            ("-f, --values FILE", "A file with values of the chart"),
             (
                 "--like CONDITION",
                 "Let the local Kubernetes imitate another cluster; see docs/local-cluster.md",
@@ -40,7 +50,7 @@ pub(crate) const VERB: Verb = Verb {
             ("--compile-only", "Only compile the local Kubernetes"),
             (
                 "--release",
-                "Compile with the release profile, as always with --push",
+                "Compile with the release profile, as always with --context",
             ),
         ],
     }),
@@ -49,8 +59,8 @@ pub(crate) const VERB: Verb = Verb {
 
 struct Args {
     example: PathBuf,
-    /// Context and registry.
-    other_cluster: Option<(String, String)>,
+    other_cluster: Option<OtherCluster>,
+    values: Values,
     like: Vec<String>,
     cluster_only: bool,
     compile_only: bool,
@@ -61,11 +71,21 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
     let (mut example, mut context, mut registry) = (None, None, None);
     let (mut cluster_only, mut compile_only, mut profile) = (false, false, Profile::Dev);
     let mut like = Vec::new();
+    let (mut architecture, mut values) = (None, Values::new());
     while let Some(argument) = parser.next()? {
         match argument {
             Arg::Long("context") => context = Some(text(&mut parser)?),
             Arg::Long("push") => registry = Some(text(&mut parser)?),
             Arg::Long("like") => like.push(text(&mut parser)?),
+            Arg::Long("platform") => {
+                let platforms = Architecture::ALL.map(|it| (it.platform(), it));
+                architecture = Some(choose(&parser.value()?, &platforms)?);
+            }
+            Arg::Long("set") => values.extend(["--set".into(), parser.value()?]),
+            Arg::Long("values") | Arg::Short('f') => match parser.value()? {
+                file if file == "-" => return Err("--values cannot read standard input".into()),
+                file => values.extend(["--values".into(), file]),
+            },
             Arg::Long("cluster-only") => cluster_only = true,
             Arg::Long("compile-only") => compile_only = true,
             Arg::Long("release") => profile = Profile::Release,
@@ -73,17 +93,25 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
             other => return Err(other.unexpected()),
         }
     }
-    let other_cluster = match (context, registry) {
-        (Some(context), Some(registry)) => Some((context, registry)),
-        (None, None) => None,
-        _ => return Err("--context and --push must be used together".into()),
+    let other_cluster = match context {
+        Some(context) => Some(OtherCluster {
+            store: store(&context, registry)?,
+            context,
+            architecture,
+        }),
+        None if registry.is_none() && architecture.is_none() => None,
+        None => return Err("--push and --platform need --context".into()),
     };
+    if (cluster_only || compile_only) && !values.is_empty() {
+        return Err("--cluster-only and --compile-only install no chart and take no values".into());
+    }
     if (cluster_only || compile_only) && other_cluster.is_some() {
         return Err("--cluster-only and --compile-only cannot be used with --context".into());
     }
     Ok(Args {
         example: example.unwrap_or_else(|| "examples/shop".into()),
         other_cluster,
+        values,
         like,
         cluster_only,
         compile_only,
@@ -91,7 +119,26 @@ fn parse(mut parser: Parser) -> Result<Args, Error> {
     })
 }
 
+fn store(context: &str, registry: Option<String>) -> Result<Store, Error> {
+    let Some(registry) = registry else {
+        return Store::of_context(context).ok_or_else(|| {
+            format!("context {context} needs --push; only kind-NAME and docker-desktop do not")
+                .into()
+        });
+    };
+    let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-._/:[]".contains(it);
+    let is_valid = registry.chars().all(is_allowed) && !registry.split('/').any(str::is_empty);
+    if !is_valid {
+        return Err(format!("--push {registry} is not of the form HOST[:PORT][/PATH]").into());
+    }
+    Ok(Store::Registry(registry))
+}
+
 fn run(args: &Args) -> anyhow::Result<()> {
+    ensure!(
+        cfg!(target_os = "linux") || args.other_cluster.is_some(),
+        "the local Kubernetes needs Linux; use `--context kind-kind`, see docs/install.md"
+    );
     let layout = Layout::of_this_checkout();
     let progress = Progress::new();
     if args.compile_only {
@@ -108,19 +155,13 @@ fn run(args: &Args) -> anyhow::Result<()> {
     let example = Example::read(&args.example)?;
     let manifests = example.manifests().to_owned();
     let result = match &args.other_cluster {
-        None => local(&example, &Selection::For(manifests), args.profile)?,
-        Some((context, registry)) => {
-            let target = Target::Context {
-                name: context.clone(),
-                registry: registry.clone(),
-            };
-            let selection = Selection::OperatorAnd(manifests);
-            let (_, images) = both(
-                || go::helm(&layout, progress),
-                || images::build(layout.source(), &selection, Profile::Release, progress),
-            )?;
-            install::install(&layout, &target, &example, &images, progress)?
-        }
+        None => local(
+            &example,
+            &Selection::For(manifests),
+            args.profile,
+            &args.values,
+        )?,
+        Some(cluster) => cluster.install(&example, &args.values)?,
     };
     print_result(&result);
     Ok(())
@@ -130,28 +171,23 @@ fn run(args: &Args) -> anyhow::Result<()> {
 /// that tests can use each of them.
 pub(crate) fn with_smallest_example(profile: Profile) -> anyhow::Result<()> {
     let example = Example::read(&workspace::root().join("examples/hello"))?;
-    local(&example, &Selection::All, profile).map(drop)
+    local(&example, &Selection::All, profile, &Values::new()).map(drop)
 }
 
-fn local(example: &Example, selection: &Selection, profile: Profile) -> anyhow::Result<String> {
+fn local(
+    example: &Example,
+    selection: &Selection,
+    profile: Profile,
+    values: &Values,
+) -> anyhow::Result<String> {
     let layout = Layout::of_this_checkout();
     let progress = Progress::new();
     let (target, images) = both(
         || cluster::up(&layout, progress),
         || images::build(layout.source(), selection, profile, progress),
     )?;
-    let result = install::install(&layout, &target, example, &images, progress)?;
-    let missing: Vec<_> = images::of_operator()
-        .filter(|name| !images.iter().any(|image| image.name == *name))
-        .collect();
-    if !missing.is_empty() {
-        progress.line(&format!(
-            "not built, because this example does not need them: {}. `cargo xtask up FILE` builds the \
-             images that FILE needs.",
-            missing.join(", ")
-        ));
-    }
-    Ok(result)
+    images::deliver(&images, &layout, &target, None, progress)?;
+    Installation::prepare(&layout, &target, values, progress)?.run(example, &images)
 }
 
 #[cfg(test)]
@@ -175,11 +211,17 @@ mod tests {
     #[test]
     fn another_cluster_needs_a_context_and_a_registry() {
         let args = parsed(&["--context", "c", "--push=r", "examples/hello"]).unwrap();
-        assert_eq!(args.other_cluster, Some(("c".into(), "r".into())));
+        let cluster = args.other_cluster.unwrap();
+        assert_eq!(cluster.store, Store::Registry("r".into()));
         assert_eq!(args.example, Path::new("examples/hello"));
         for words in [
             &["--context", "c"][..],
             &["--push", "r"],
+            &["--platform", "linux/amd64"],
+            &["--context", "c", "--push", "https://r"],
+            &["--context", "c", "--push", "r,x"],
+            &["--context", "kind-c", "--platform", "linux/s390x"],
+            &["--context", "kind-c", "--values", "-"],
             &["--context", "c", "--push", "r", "--cluster-only"],
         ] {
             assert!(parsed(words).is_err(), "{words:?}");

@@ -4,14 +4,14 @@
 
 use std::path::Path;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use serde_json::{Value, json};
 use tar::Header;
 
 use super::base::Base;
 use super::definition::Definition;
 use super::layer::{Layer, digest};
-use super::{Image, LOCAL_REGISTRY};
+use super::{Architecture, Image, LOCAL_REGISTRY};
 
 /// Digits of the content's hash in the tag. Two images of one repository never share that many.
 const TAG_DIGITS: usize = 12;
@@ -53,7 +53,7 @@ fn configuration(definition: &Definition, layers: &[&Layer]) -> Result<Value> {
         .collect();
     let user = definition.user;
     Ok(json!({
-        "architecture": architecture()?,
+        "architecture": Architecture::of_this_machine()?.name(),
         "os": "linux",
         "created": "1970-01-01T00:00:00Z",
         "config": {
@@ -74,14 +74,6 @@ fn configuration(definition: &Definition, layers: &[&Layer]) -> Result<Value> {
             "diff_ids": layers.iter().map(|layer| &layer.diff_id).collect::<Vec<_>>(),
         },
     }))
-}
-
-fn architecture() -> Result<&'static str> {
-    match std::env::consts::ARCH {
-        "x86_64" => Ok("amd64"),
-        "aarch64" => Ok("arm64"),
-        other => bail!("images for {other} are not supported"),
-    }
 }
 
 fn pack(image: &Image, configuration: &[u8], layers: &[&Layer]) -> Result<Vec<u8>> {

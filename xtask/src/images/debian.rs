@@ -7,8 +7,8 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 
 use super::apt::Lists;
-use crate::command;
 use crate::progress::Progress;
+use crate::{command, search_path};
 
 /// Variables that replace the mirrors in apt's configuration.
 pub(super) const MIRROR_VARIABLE: &str = "ORLOP_DEBIAN_MIRROR";
@@ -58,6 +58,18 @@ fn at_time(
         ));
         Ok(of_mirror)
     })
+}
+
+/// Whether this machine can download Debian's packages.
+pub(crate) fn has_mirror() -> Result<bool> {
+    Ok(search_path::has("apt-get") && mirror(MIRROR_VARIABLE, "")?.is_some())
+}
+
+/// The code name of this machine's Debian release, and its mirror.
+pub(crate) fn release_and_mirror() -> Result<(String, String)> {
+    let os_release = os_release()?;
+    let name = value(&os_release, "VERSION_CODENAME").context("failed to find Debian's release")?;
+    Ok((name.to_owned(), main_mirror()?))
 }
 
 /// The `sources.list` of a suite. Prints a warning if it lacks the security archive.

@@ -5,60 +5,100 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-use super::Image;
+use super::{Engine, Image, LOCAL_REGISTRY};
 use crate::cluster::{self, Layout};
 use crate::command;
 use crate::progress::Progress;
-use crate::target::Target;
+use crate::target::{Store, Target};
 
 /// For an image of a hundred megabytes and a slow registry.
-const PUSH_LIMIT: Duration = Duration::from_mins(10);
+const LIMIT: Duration = Duration::from_mins(10);
 
-/// Imports the images into all local nodes, or pushes them to the target's registry.
+/// Imports the images into all local nodes, or puts them into the target's store. Without an engine,
+/// skopeo pushes them.
 pub(crate) fn deliver(
     images: &[Image],
     layout: &Layout,
     target: &Target,
+    engine: Option<Engine>,
     progress: Progress,
 ) -> Result<()> {
-    match target {
-        Target::Local { .. } => {
-            let archives: Vec<_> = images.iter().map(|image| image.archive.clone()).collect();
-            cluster::images::import(layout, &archives, progress)
-        }
-        Target::Context { registry, .. } => progress
-            .step(&format!("push the images to {registry}"), || {
-                images.iter().try_for_each(|image| push(image, registry))
-            }),
+    let each = |step: &str, work: &dyn Fn(&Image) -> Result<()>| {
+        progress.step(step, || images.iter().try_for_each(work))
+    };
+    let Target::Context { store, .. } = target else {
+        let archives: Vec<_> = images.iter().map(|image| image.archive.clone()).collect();
+        return cluster::images::import(layout, &archives, progress);
+    };
+    match store {
+        Store::Registry(registry) => each(&format!("push the images to {registry}"), &|image| {
+            let pushed = match engine {
+                Some(engine) => push_with_engine(engine, image, registry),
+                None => push_with_skopeo(image, registry),
+            };
+            let program = engine.map_or("skopeo", Engine::program);
+            pushed.with_context(|| {
+                format!(
+                    "failed to push {}; a registry with credentials needs `{program} login {}`",
+                    image.reference(registry),
+                    registry.split('/').next().unwrap_or(registry)
+                )
+            })
+        }),
+        Store::Kind(cluster) => each("load the images into kind", &|image| {
+            let mut kind = Command::new("kind");
+            kind.args(["load", "image-archive", "--name", cluster]);
+            command::run(kind.arg(&image.archive), LIMIT)
+        }),
+        Store::DockerDesktop => each("load the images into Docker", &|image| {
+            load(Engine::Docker, image)
+        }),
     }
 }
 
-/// Pushes the image with all its names. skopeo uses the credentials from `docker login` or `skopeo login`.
-fn push(image: &Image, registry: &str) -> Result<()> {
+fn load(engine: Engine, image: &Image) -> Result<()> {
+    let mut load = Command::new(engine.program());
+    command::run(load.args(["load", "--input"]).arg(&image.archive), LIMIT)
+}
+
+/// Pushes the image with all its names.
+fn push_with_engine(engine: Engine, image: &Image, registry: &str) -> Result<()> {
+    load(engine, image)?;
+    let loaded = image.reference(LOCAL_REGISTRY);
+    for reference in image.references(registry) {
+        let mut tag = Command::new(engine.program());
+        command::run(tag.args(["tag", &loaded, &reference]), LIMIT)?;
+        let mut push = Command::new(engine.program());
+        push.arg("push");
+        if engine == Engine::Podman && is_on_this_machine(registry) {
+            push.arg("--tls-verify=false");
+        }
+        command::run(push.arg(reference), LIMIT)?;
+    }
+    Ok(())
+}
+
+/// As [`push_with_engine`]. skopeo uses the credentials from `docker login` or `skopeo login`.
+fn push_with_skopeo(image: &Image, registry: &str) -> Result<()> {
     for reference in image.references(registry) {
         let mut skopeo = Command::new("skopeo");
         skopeo.args(["copy", "--quiet", "--retry-times", "3"]);
         if is_on_this_machine(registry) {
-            // Such registries usually have no TLS. Container engines make the same exception.
             skopeo.arg("--dest-tls-verify=false");
         }
         skopeo
             .arg(format!(
                 "docker-archive:{}:{}",
                 image.archive.display(),
-                image.reference(super::LOCAL_REGISTRY)
+                image.reference(LOCAL_REGISTRY)
             ))
             .arg(format!("docker://{reference}"));
-        command::run(&mut skopeo, PUSH_LIMIT).with_context(|| {
-            format!(
-                "failed to push {reference}; this needs Debian's package skopeo and, for a registry \
-                 with credentials, `skopeo login {registry}`"
-            )
-        })?;
+        command::run(&mut skopeo, LIMIT)?;
     }
     Ok(())
 }
 
+/// Such registries usually have no TLS. Docker makes this exception itself.
 fn is_on_this_machine(registry: &str) -> bool {
     let host = registry.split(['/', ':']).next().unwrap_or(registry);
     matches!(host, "localhost" | "127.0.0.1")

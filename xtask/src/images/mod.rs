@@ -1,4 +1,5 @@
-//! Container images from Debian packages and programs of this workspace, without a container engine.
+//! Container images from Debian packages and programs of this workspace. They need no container engine,
+//! except on a machine without Debian.
 //!
 //! An image has two layers: the *base* with files of Debian packages, and the *top* with files of
 //! this repository. Bases are kept in `target/images/base` and are created again only if their
@@ -7,11 +8,13 @@
 //! their image has changed.
 
 mod apt;
+mod architecture;
 mod archive;
 mod base;
 mod debian;
 mod definition;
 mod deliver;
+mod engine;
 mod layer;
 mod libraries;
 mod programs;
@@ -19,17 +22,23 @@ mod selection;
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 
 use crate::cargo::Profile;
 use crate::parallel::both;
 use crate::progress::Progress;
+pub(crate) use architecture::Architecture;
+pub(crate) use debian::{has_mirror, release_and_mirror};
 pub(crate) use deliver::deliver;
+pub(crate) use engine::{Engine, RUST_IMAGE_VARIABLE, build_in_container};
 pub(crate) use selection::{Selection, of_operator};
 
 /// The registry in the names of images in manifests and in the local cluster.
 pub(crate) const LOCAL_REGISTRY: &str = "orlop.dev";
+
+/// Folder of the definitions in a checkout.
+const DEFINITIONS: &str = "runtime-services/images";
 
 /// File in `target/images` with the images that were built last.
 const LIST: &str = "images.json";
@@ -75,11 +84,28 @@ pub(crate) fn build(
     progress: Progress,
 ) -> Result<Vec<Image>> {
     let store = root.join("target/images");
-    std::fs::create_dir_all(&store)
+    build_into(&store, root, selection, profile, progress)
+}
+
+/// As [`build`], with another folder than `target/images`.
+pub(crate) fn build_into(
+    store: &Path,
+    root: &Path,
+    selection: &Selection,
+    profile: Profile,
+    progress: Progress,
+) -> Result<Vec<Image>> {
+    std::fs::create_dir_all(store)
         .with_context(|| format!("failed to create {}", store.display()))?;
     let list = store.join(LIST);
     let earlier = read_list(&list);
-    let mut definitions = definition::read_all(&root.join("runtime-services/images"))?;
+    let mut definitions = definition::read_all(&root.join(DEFINITIONS))?;
+    if let Selection::Named(names) = selection {
+        for name in names {
+            let exists = definitions.iter().any(|it| it.name == *name);
+            ensure!(exists, "failed to find {DEFINITIONS}/{name}/image.toml");
+        }
+    }
     definitions.retain(|definition| selection.includes(definition, &earlier));
     if let Selection::Released { tag } = selection {
         for definition in &mut definitions {
@@ -90,7 +116,7 @@ pub(crate) fn build(
         for listed in &definition.libraries {
             definition
                 .files
-                .extend(libraries::files(listed, &store, progress)?);
+                .extend(libraries::files(listed, store, progress)?);
         }
     }
 
@@ -104,15 +130,15 @@ pub(crate) fn build(
                 progress,
             )
         },
-        || base::prepare(&definitions, &store, progress),
+        || base::prepare(&definitions, store, progress),
     )?;
     progress.step("write the images", || {
         let images = definitions
             .iter()
             .map(|definition| {
-                let base = base::load(definition, &store)?;
+                let base = base::load(definition, store)?;
                 let top = layer::Layer::of_files(definition, &programs)?;
-                archive::write(definition, &base, &top, &store)
+                archive::write(definition, &base, &top, store)
                     .with_context(|| format!("failed to write image {}", definition.name))
             })
             .collect::<Result<Vec<_>>>()?;
@@ -123,9 +149,16 @@ pub(crate) fn build(
     })
 }
 
+/// The names of the selected images and of those in `also`, sorted.
+pub(crate) fn names(root: &Path, selection: &Selection, also: &[&str]) -> Result<Vec<String>> {
+    let mut definitions = definition::read_all(&root.join(DEFINITIONS))?;
+    definitions.retain(|it| selection.includes(it, &[]) || also.contains(&it.name.as_str()));
+    Ok(definitions.into_iter().map(|it| it.name).collect())
+}
+
 /// Creates the layers of Debian packages for all images. Most of the time is spent waiting for the mirror.
 pub(crate) fn prepare(root: &Path, progress: Progress) -> Result<()> {
-    let definitions = definition::read_all(&root.join("runtime-services/images"))?;
+    let definitions = definition::read_all(&root.join(DEFINITIONS))?;
     base::prepare(&definitions, &root.join("target/images"), progress)
 }
 

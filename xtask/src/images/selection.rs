@@ -23,6 +23,8 @@ const OF_OPERATOR: [(&str, &[&str]); 10] = [
 #[derive(Clone, Debug)]
 pub(crate) enum Selection {
     All,
+    /// Exactly these images.
+    Named(Vec<String>),
     /// The images that these manifests need.
     For(String),
     /// All images that the operator uses except those for Kafka, and those of the manifests.
@@ -48,6 +50,7 @@ impl Selection {
     pub(super) fn includes(&self, definition: &Definition, earlier: &[Image]) -> bool {
         let manifests = match self {
             Self::All => return true,
+            Self::Named(names) => return names.contains(&definition.name),
             Self::Released { .. } => return of_operator().any(|name| name == definition.name),
             Self::For(manifests) | Self::OperatorAnd(manifests) => manifests,
         };

@@ -153,12 +153,6 @@ impl Application {
     fn how_to_reach(&self, tools: &Tools<'_>, target: &Target) -> Result<String> {
         let Self { name, namespace } = self;
         let service = format!("service/{name}-edge");
-        if let Target::Context { name: context, .. } = target {
-            return Ok(format!(
-                "{name}: kubectl --context {context} -n {namespace} port-forward {service} 8080:80 \
-                 & sleep 1; curl http://localhost:8080/"
-            ));
-        }
         let mut get = tools.kubectl();
         get.args([
             "--namespace",
@@ -167,17 +161,34 @@ impl Application {
             &service,
             "--ignore-not-found",
         ]);
-        get.arg("--output=jsonpath={.spec.clusterIP}:{.spec.ports[0].port}");
+        get.arg("--output=jsonpath={.spec.clusterIP} {.spec.ports[0].port}");
         let address = command::output(&mut get, KUBECTL_LIMIT)?;
-        if address.is_empty() {
+        let Some((ip, port)) = address.split_once(' ') else {
             return Ok(format!(
                 "{name}: ready; it has no routes, so it cannot be reached from outside"
             ));
-        }
-        Ok(format!(
-            "{name}: curl http://{}/",
-            address.trim_end_matches(":80")
-        ))
+        };
+        Ok(match target {
+            Target::Local { .. } => format!("{name}: curl {}", url(ip, port)),
+            Target::Context { name: context, .. } => format!(
+                "{name}: kubectl --context {context} -n {namespace} port-forward {service} 8080:{port} \
+                 & sleep 1; curl http://localhost:8080/"
+            ),
+        })
+    }
+}
+
+/// The address as a word for a shell. zsh takes brackets for a pattern.
+fn url(ip: &str, port: &str) -> String {
+    let port = if port == "80" {
+        String::new()
+    } else {
+        format!(":{port}")
+    };
+    if ip.contains(':') {
+        format!("'http://[{ip}]{port}/'")
+    } else {
+        format!("http://{ip}{port}/")
     }
 }
 
@@ -211,6 +222,13 @@ mod tests {
             .map(|a| (a.name.as_str(), a.namespace.as_str()))
             .collect();
         assert_eq!(found, [("shop", "default"), ("blog", "team")]);
+    }
+
+    #[test]
+    fn an_ipv6_address_is_in_brackets() {
+        assert_eq!(url("10.0.0.80", "80"), "http://10.0.0.80/");
+        assert_eq!(url("fd00::80", "80"), "'http://[fd00::80]/'");
+        assert_eq!(url("fd00::1", "8080"), "'http://[fd00::1]:8080/'");
     }
 
     #[test]

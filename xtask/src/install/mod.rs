@@ -9,36 +9,85 @@ use anyhow::Result;
 use crate::cluster::Layout;
 use crate::images::{self, Image, LOCAL_REGISTRY};
 use crate::progress::Progress;
-use crate::target::Target;
+use crate::target::{Store, Target};
 pub(crate) use example::Example;
-pub(crate) use release::values;
+use release::Release;
+pub(crate) use release::{Values, values};
 use tools::Tools;
 
 /// The namespace of the operator.
 const NAMESPACE: &str = "orlop-system";
 
-/// Delivers the images, installs Orlop and the example, and waits until both are ready. Returns how to
-/// reach the example. Repeating it changes nothing.
-///
-/// # Errors
-/// A step fails or exceeds its limit. The error contains the state of the operator or the example.
-pub(crate) fn install(
-    layout: &Layout,
-    target: &Target,
-    example: &Example,
-    images: &[Image],
+/// An installation that only lacks its images.
+pub(crate) struct Installation<'a> {
+    target: &'a Target,
+    tools: Tools<'a>,
+    release: Release<'a>,
     progress: Progress,
-) -> Result<String> {
-    images::deliver(images, layout, target, progress)?;
-    let tools = Tools::new(layout, target, progress)?;
-    release::install(layout.source(), &tools, images, registry(target), progress)?;
-    example.start(&tools, target, images, progress)
+}
+
+impl<'a> Installation<'a> {
+    /// Changes nothing in the cluster.
+    ///
+    /// # Errors
+    /// helm is too old, or refuses the cluster or the values.
+    pub(crate) fn prepare(
+        layout: &'a Layout,
+        target: &'a Target,
+        values: &'a Values,
+        progress: Progress,
+    ) -> Result<Self> {
+        let tools = Tools::new(layout, target, progress)?;
+        let release = Release::prepare(layout.source(), &tools, values, progress)?;
+        Ok(Self {
+            target,
+            tools,
+            release,
+            progress,
+        })
+    }
+
+    /// Orlop's images in the values of the release. They must be updated together with the operator.
+    pub(crate) fn installed_images(&self) -> Vec<&'static str> {
+        let names = images::of_operator();
+        names.filter(|name| self.release.has_own(name)).collect()
+    }
+
+    /// Installs Orlop and the example with images that the nodes can get, and waits until both are ready.
+    /// Returns how to reach the example. Repeating it changes nothing.
+    ///
+    /// # Errors
+    /// A step fails or exceeds its limit. The error contains the state of the operator or the example.
+    pub(crate) fn run(&self, example: &Example, images: &[Image]) -> Result<String> {
+        let Self {
+            target,
+            tools,
+            release,
+            progress,
+        } = self;
+        release.install(tools, images, registry(target), *progress)?;
+        let addresses = example.start(tools, target, images, *progress)?;
+        let missing: Vec<_> = images::of_operator()
+            .filter(|name| !images.iter().any(|image| image.name == *name))
+            .collect();
+        if !missing.is_empty() {
+            progress.line(&format!(
+                "not built, because this example does not need them: {}. The same command with another \
+                 file builds the images that it needs.",
+                missing.join(", ")
+            ));
+        }
+        Ok(addresses)
+    }
 }
 
 /// The registry from which the target's nodes get images.
 fn registry(target: &Target) -> &str {
     match target {
-        Target::Local { .. } => LOCAL_REGISTRY,
-        Target::Context { registry, .. } => registry,
+        Target::Context {
+            store: Store::Registry(registry),
+            ..
+        } => registry,
+        Target::Context { .. } | Target::Local { .. } => LOCAL_REGISTRY,
     }
 }

@@ -1,15 +1,17 @@
 //! The Helm release of the operator.
 
-use std::path::Path;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
-use serde_json::json;
+use anyhow::{Context, Result};
+use serde_json::{Value, json};
 
 use super::NAMESPACE;
 use super::tools::Tools;
 use crate::command;
-use crate::images::{self, Image};
+use crate::images::{self, Image, LOCAL_REGISTRY};
 use crate::progress::Progress;
 
 /// Name of the release, and prefix of its objects' names.
@@ -22,34 +24,99 @@ const KUBECTL_LIMIT: Duration = Duration::from_secs(30);
 /// The operator starts within seconds, but its image may come from a slow registry.
 const READY_LIMIT: Duration = Duration::from_mins(3);
 
-/// Installs or upgrades the chart with these images and waits until the operator is available.
-pub(super) fn install(
-    root: &Path,
-    tools: &Tools<'_>,
-    images: &[Image],
-    registry: &str,
-    progress: Progress,
-) -> Result<()> {
-    let chart = root.join("charts/orlop");
-    let values = values(images, registry)?;
-    progress.step("install the chart", || {
-        prepare_namespace(tools, NAMESPACE)?;
+/// The user's options for helm, each followed by its value: `--set`, `replicas=2`.
+pub(crate) type Values = Vec<OsString>;
+
+pub(super) struct Release<'a> {
+    chart: PathBuf,
+    values: &'a Values,
+    /// `images` in the user's values and in those of the installed release.
+    images: Value,
+}
+
+impl<'a> Release<'a> {
+    /// Tries the values in other clusters. The local Kubernetes keeps no values, because tests change them.
+    pub(super) fn prepare(
+        root: &Path,
+        tools: &Tools<'_>,
+        values: &'a Values,
+        progress: Progress,
+    ) -> Result<Self> {
+        let mut release = Self {
+            chart: root.join("charts/orlop"),
+            values,
+            images: Value::Null,
+        };
+        if !tools.are_local() {
+            let mut helm = release.upgrade(tools);
+            helm.args(["--dry-run=server", "--output=json"])
+                .args(values);
+            let planned = progress
+                .step("check the chart", || command::output(&mut helm, HELM_LIMIT))
+                .context(
+                    "failed to check the chart and its values, which needs Helm 3.14 or newer",
+                )?;
+            let planned: Value =
+                serde_json::from_str(&planned).context("failed to read what helm printed")?;
+            release.images = planned["config"]["images"].clone();
+        }
+        Ok(release)
+    }
+
+    /// Whether the values name a version of this image of Orlop.
+    pub(super) fn has_own(&self, name: &str) -> bool {
+        self.image(name).is_some_and(|reference| {
+            let last = reference.rsplit('/').next().unwrap_or(reference);
+            last.split([':', '@']).next() == Some(name)
+        })
+    }
+
+    fn image(&self, name: &str) -> Option<&str> {
+        self.images[key(name)].as_str()
+    }
+
+    /// Installs or upgrades the chart with these images and waits until the operator is available. An
+    /// image that the user has replaced by another one, such as `postgres:17`, stays replaced.
+    pub(super) fn install(
+        &self,
+        tools: &Tools<'_>,
+        images: &[Image],
+        registry: &str,
+        progress: Progress,
+    ) -> Result<()> {
+        let references: serde_json::Map<_, _> = of_chart(images)
+            .filter(|image| self.image(&image.name).is_none() || self.has_own(&image.name))
+            .map(|image| (key(&image.name), image.reference(registry).into()))
+            .collect();
+        let mut own = json!({ "images": references });
+        progress.step("install the chart", || {
+            prepare_namespace(tools, NAMESPACE)?;
+            let mut helm = self.upgrade(tools);
+            // The user's values come later and have precedence.
+            helm.args(["--values", "-"]).args(self.values);
+            if tools.are_local() {
+                remove_interrupted(tools)?;
+                // The definitions may exist already, from an earlier release or from `kubectl apply`.
+                helm.arg("--take-ownership");
+                // An unoptimised operator needs several times the processor time. With the chart's
+                // request, pods that start beside it would delay its passes by seconds.
+                own["resources"] = json!({ "requests": { "cpu": "300m" } });
+            }
+            command::output_with_input(&mut helm, &own.to_string(), HELM_LIMIT)
+        })?;
+        progress.step("wait for the operator", || wait(tools))
+    }
+
+    fn upgrade(&self, tools: &Tools<'_>) -> Command {
         let mut helm = tools.helm();
         helm.args(["upgrade", "--install", RELEASE])
-            .arg(&chart)
+            .arg(&self.chart)
             .args(["--namespace", NAMESPACE, "--history-max", "3"]);
-        helm.args(["--set-string", &values]);
-        if tools.are_local() {
-            remove_interrupted(tools)?;
-            // The definitions may exist already, from an earlier release or from `kubectl apply`.
-            helm.arg("--take-ownership");
-            // An unoptimised operator needs several times the processor time. With the chart's
-            // request, pods that start beside it would delay its passes by seconds.
-            helm.args(["--set-string", "resources.requests.cpu=300m"]);
+        if !tools.are_local() {
+            helm.arg("--reset-then-reuse-values");
         }
-        command::run(&mut helm, HELM_LIMIT)
-    })?;
-    progress.step("wait for the operator", || wait(tools))
+        helm
+    }
 }
 
 /// Creates the namespace if it does not exist, and only allows restricted pods in it.
@@ -110,25 +177,23 @@ fn log(tools: &Tools<'_>) -> String {
     command::output(&mut kubectl, KUBECTL_LIMIT).unwrap_or_else(|error| format!("{error:#}"))
 }
 
-/// The chart's values for the images, as `helm --set-string` expects them: the value of `orlop-edge` is
-/// `images.edge`. Images that are not built keep the chart's default.
-pub(crate) fn values(images: &[Image], registry: &str) -> Result<String> {
-    let mut values = Vec::new();
-    for name in images::of_operator() {
-        if let Some(image) = images.iter().find(|image| image.name == name) {
-            let reference = image.reference(registry);
-            // These characters have a meaning in `--set-string`.
-            ensure!(
-                !reference.contains([',', '{']),
-                "{reference} is not an image reference"
-            );
-            let value = name
-                .trim_start_matches("orlop-")
-                .replace("-runtime", "Runtime");
-            values.push(format!("images.{value}={reference}"));
-        }
-    }
-    Ok(values.join(","))
+/// The chart's values for the images, as `helm --set-string` expects them. Images that are not built keep
+/// the chart's default.
+pub(crate) fn values(images: &[Image]) -> String {
+    let values: Vec<_> = of_chart(images)
+        .map(|it| format!("images.{}={}", key(&it.name), it.reference(LOCAL_REGISTRY)))
+        .collect();
+    values.join(",")
+}
+
+fn of_chart(images: &[Image]) -> impl Iterator<Item = &Image> {
+    images::of_operator().filter_map(|name| images.iter().find(|image| image.name == name))
+}
+
+/// The value of `orlop-edge` is `images.edge`.
+fn key(name: &str) -> String {
+    name.trim_start_matches("orlop-")
+        .replace("-runtime", "Runtime")
 }
 
 #[cfg(test)]
@@ -146,18 +211,17 @@ mod tests {
     }
 
     #[test]
-    fn the_chart_gets_the_built_images_from_the_targets_registry() {
-        let images = ["orlop-edge", "orlop-fixture-page", "orlop-operator"].map(image);
+    fn the_chart_gets_the_built_images_of_the_operator() {
+        let images = [
+            "orlop-kafka-runtime",
+            "orlop-fixture-page",
+            "orlop-operator",
+        ]
+        .map(image);
         assert_eq!(
-            values(&images, "registry.example:5000/team").unwrap(),
-            "images.operator=registry.example:5000/team/orlop-operator:0123456789ab,\
-             images.edge=registry.example:5000/team/orlop-edge:0123456789ab"
+            values(&images),
+            "images.operator=orlop.dev/orlop-operator:0123456789ab,\
+             images.kafkaRuntime=orlop.dev/orlop-kafka-runtime:0123456789ab"
         );
-    }
-
-    #[test]
-    fn a_registry_with_special_characters_is_refused() {
-        let error = values(&[image("orlop-edge")], "registry.example,x").unwrap_err();
-        assert!(error.to_string().ends_with("is not an image reference"));
     }
 }

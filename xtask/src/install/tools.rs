@@ -6,9 +6,9 @@ use std::process::Command;
 use anyhow::Result;
 
 use crate::cluster::{Layout, proxy_exceptions};
-use crate::go;
 use crate::progress::Progress;
 use crate::target::Target;
+use crate::{go, search_path};
 
 pub(super) struct Tools<'a> {
     target: &'a Target,
@@ -17,12 +17,16 @@ pub(super) struct Tools<'a> {
 }
 
 impl<'a> Tools<'a> {
-    /// Builds helm if it is missing.
+    /// Uses the installed helm for other clusters. Otherwise it is built, unless that was done before.
     pub(super) fn new(layout: &'a Layout, target: &'a Target, progress: Progress) -> Result<Self> {
+        let helm = match target {
+            Target::Context { .. } if search_path::has("helm") => "helm".into(),
+            Target::Context { .. } | Target::Local { .. } => go::helm(layout, progress)?,
+        };
         Ok(Self {
             target,
             layout,
-            helm: go::helm(layout, progress)?,
+            helm,
         })
     }
 

@@ -35,7 +35,7 @@ fn selectors(soaks: &[String]) -> Vec<&'static str> {
         .filter(|(name, _)| soaks.iter().any(|it| it == name));
     let soaks = named.filter_map(|(_, kind)| -> Option<&Soak> {
         match kind {
-            Kind::Api | Kind::Cache => None,
+            Kind::Api | Kind::Cache | Kind::Laptop => None,
             Kind::Tests(soak) => Some(soak),
             Kind::Upgrade => Some(&UPGRADE),
         }
