@@ -18,6 +18,7 @@ mod images;
 mod install;
 mod kubectl;
 mod lint;
+mod linux;
 mod parallel;
 mod process_tree;
 mod progress;

@@ -5,9 +5,12 @@ use std::fs;
 use std::os::fd::OwnedFd;
 use std::process::Child;
 
-use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
+use rustix::process::{Pid, Signal};
 
-/// Kills a child of this process with its descendants, and waits for its end.
+use crate::linux::{PidfdFlags, pidfd_open, pidfd_send_signal};
+
+/// Kills a child of this process with its descendants, and waits for its end. Descendants are only found
+/// on Linux.
 ///
 /// # Errors
 /// The child cannot be killed.

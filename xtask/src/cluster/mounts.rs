@@ -4,7 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use rustix::mount::{UnmountFlags, unmount};
+
+use crate::linux::{UnmountFlags, unmount};
 
 /// Mount points at or below a directory, in the order in which they were mounted.
 pub(crate) fn below(directory: &Path) -> anyhow::Result<Vec<PathBuf>> {

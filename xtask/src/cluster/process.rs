@@ -9,14 +9,16 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use rustix::io::Errno;
-use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
-use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
+use rustix::process::{Pid, Signal};
 use serde::{Deserialize, Serialize};
 
 use super::cgroup;
 use super::record::{self, Record};
 use crate::arguments::Verb;
 use crate::command::wait_until;
+use crate::linux::{
+    LinkNameSpaceType, PidfdFlags, move_into_link_name_space, pidfd_open, pidfd_send_signal,
+};
 use crate::workspace;
 
 /// The hidden command that becomes a component. Its arguments are the directory of records, the log file
