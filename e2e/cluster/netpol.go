@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os/signal"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -35,7 +36,7 @@ const policySyncPeriod = time.Minute
 func runNetworkPolicies() int {
 	kubeconfig := flag.String("kubeconfig", "", "kubeconfig file")
 	node := flag.String("node", "", "name of the node")
-	services := flag.String("services", "", "range of cluster IPs, in CIDR notation")
+	services := flag.String("services", "", "ranges of cluster IPs in CIDR notation, one for each family, separated by a comma")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
@@ -56,9 +57,10 @@ func enforcePolicies(ctx context.Context, kubeconfig, node, services string) err
 		return fmt.Errorf("failed to create a client: %w", err)
 	}
 	settings := options.NewKubeRouterConfig()
-	settings.EnableIPv4 = true
 	settings.HostnameOverride = node
-	settings.ClusterIPCIDRs = []string{services}
+	settings.ClusterIPCIDRs = strings.Split(services, ",")
+	settings.EnableIPv4 = strings.Contains(services, ".")
+	settings.EnableIPv6 = strings.Contains(services, ":")
 	settings.IPTablesSyncPeriod = policySyncPeriod
 
 	factory := informers.NewSharedInformerFactory(client, 0)

@@ -41,7 +41,7 @@ data:
         errors
         ready
         cache 5
-        kubernetes cluster.local in-addr.arpa {
+        kubernetes cluster.local in-addr.arpa ip6.arpa {
             ttl 5
         }
     }
@@ -55,7 +55,7 @@ metadata:
     k8s-app: kube-dns
     kubernetes.io/name: CoreDNS
 spec:
-  clusterIP: ${DNS_SERVICE}
+  clusterIP: "${DNS_SERVICE}"
   internalTrafficPolicy: Local
   selector:
     k8s-app: kube-dns

@@ -28,7 +28,7 @@ metadata:
   namespace: kube-system
   labels:
     kubernetes.io/service-name: metrics-server
-addressType: IPv4
+addressType: ${FAMILY}
 ports:
 - {name: https, port: ${METRICS_PORT}}
 endpoints:

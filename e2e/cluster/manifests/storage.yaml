@@ -4,7 +4,7 @@ kind: StorageClass
 metadata:
   name: local
   annotations:
-    storageclass.kubernetes.io/is-default-class: "true"
+    storageclass.kubernetes.io/is-default-class: "${IS_DEFAULT}"
 provisioner: orlop.dev/local
 volumeBindingMode: WaitForFirstConsumer
 reclaimPolicy: Delete

@@ -6,9 +6,13 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use sha2::{Digest, Sha256};
 
-use super::layout::{API_PORT, HOST, Layout, METRICS_PORT, Node, SERVICES};
+use super::addresses::{API_PORT, Family, METRICS_PORT};
+use super::layout::{Layout, Node};
+use super::like::{Condition, Like};
 use super::process::Program;
-use super::{config, network, packages, pki};
+use super::{config, network, packages, pki, registry};
+use crate::conda;
+use crate::progress::Progress;
 
 const ETCD_PORT: u16 = 2379;
 const ETCD_PEER_PORT: u16 = 2380;
@@ -18,32 +22,68 @@ const ETCD_PEER_PORT: u16 = 2380;
 /// inherit it.
 const BATCH_POLICY: [&str; 3] = ["/usr/bin/chrt", "--batch", "0"];
 
+/// The oldest release that Orlop supports, as a package of conda-forge.
+const OLDEST_KUBERNETES: &str = "kubernetes-server=1.33.4";
+/// The components that are taken from it.
+const OF_RELEASE: [&str; 5] = [
+    "kube-apiserver",
+    "kube-controller-manager",
+    "kube-scheduler",
+    "kubelet",
+    "kube-proxy",
+];
+
 /// Writes the configuration files and creates the command lines.
-pub(crate) struct Components<'a> {
+pub(super) struct Components<'a> {
     layout: &'a Layout,
+    like: &'a Like,
     /// Digest of the components' program.
     version: &'a str,
     containerd_version: String,
+    /// Folder with the programs of another release of Kubernetes.
+    release: Option<PathBuf>,
 }
 
 impl<'a> Components<'a> {
-    pub(crate) fn new(layout: &'a Layout, version: &'a str) -> anyhow::Result<Self> {
+    pub(super) fn new(
+        layout: &'a Layout,
+        like: &'a Like,
+        version: &'a str,
+        progress: Progress,
+    ) -> anyhow::Result<Self> {
+        let release = like.has(Condition::OldestKubernetes).then(|| {
+            // A process without a record is only found if its program is below `bin`.
+            let name = "cluster/bin/oldest-kubernetes";
+            conda::install(
+                layout.source(),
+                name,
+                &[OLDEST_KUBERNETES],
+                progress,
+                |_| Ok(()),
+            )
+        });
+        let release = release.transpose()?.map(|folder| folder.join("bin"));
         let containerd_version = packages::containerd_version()?;
         config::write(
             layout.config().join("resolv.conf"),
             "# nothing outside of the cluster\n",
         )?;
-        config::write(layout.kubeconfig(), &config::kubeconfig(layout, "admin"))?;
+        config::write(
+            layout.kubeconfig(),
+            &config::kubeconfig(layout, like, "admin"),
+        )?;
         Ok(Self {
             layout,
+            like,
             version,
             containerd_version,
+            release,
         })
     }
 
     pub(crate) fn etcd(&self) -> anyhow::Result<Program> {
         let (certificate, key) = pki::pair(self.layout, "etcd");
-        let url = |port| format!("https://{HOST}:{port}");
+        let url = |port| self.url(port);
         let authority = path(&pki::authority(self.layout));
         let arguments = flags([
             ("name", "local".to_owned()),
@@ -76,17 +116,17 @@ impl<'a> Components<'a> {
             &config::audit_policy(),
         )?;
         let arguments = flags([
-            ("advertise-address", HOST.to_owned()),
-            ("bind-address", HOST.to_owned()),
+            ("advertise-address", self.host()),
+            ("bind-address", self.host()),
             ("secure-port", API_PORT.to_string()),
-            ("etcd-servers", format!("https://{HOST}:{ETCD_PORT}")),
+            ("etcd-servers", self.url(ETCD_PORT)),
             ("etcd-cafile", pki("ca.crt")),
             ("etcd-certfile", pki("etcd-client.crt")),
             ("etcd-keyfile", pki("etcd-client.key")),
             ("tls-cert-file", pki("apiserver.crt")),
             ("tls-private-key-file", pki("apiserver.key")),
             ("client-ca-file", pki("ca.crt")),
-            ("service-cluster-ip-range", SERVICES.to_owned()),
+            ("service-cluster-ip-range", self.services()),
             (
                 "service-account-issuer",
                 "https://kubernetes.default.svc.cluster.local".to_owned(),
@@ -105,7 +145,7 @@ impl<'a> Components<'a> {
             // DNS does not contain the names of nodes.
             ("kubelet-preferred-address-types", "InternalIP".to_owned()),
             ("authorization-mode", "Node,RBAC".to_owned()),
-            ("enable-admission-plugins", "NodeRestriction".to_owned()),
+            ("enable-admission-plugins", self.admission_plugins()),
             ("allow-privileged", "true".to_owned()),
             ("requestheader-client-ca-file", pki("front-proxy-ca.crt")),
             ("requestheader-allowed-names", "front-proxy".to_owned()),
@@ -139,7 +179,7 @@ impl<'a> Components<'a> {
             ("kubeconfig", path(&kubeconfig)),
             ("authentication-kubeconfig", path(&kubeconfig)),
             ("authorization-kubeconfig", path(&kubeconfig)),
-            ("bind-address", HOST.to_owned()),
+            ("bind-address", self.host()),
             ("root-ca-file", pki("ca.crt")),
             (
                 "service-account-private-key-file",
@@ -166,7 +206,7 @@ impl<'a> Components<'a> {
             ("kubeconfig", path(&kubeconfig)),
             ("authentication-kubeconfig", path(&kubeconfig)),
             ("authorization-kubeconfig", path(&kubeconfig)),
-            ("bind-address", HOST.to_owned()),
+            ("bind-address", self.host()),
             ("leader-elect", "false".to_owned()),
         ]);
         self.program(name, arguments, &[kubeconfig])
@@ -189,7 +229,7 @@ impl<'a> Components<'a> {
             ("kubeconfig", path(&kubeconfig)),
             ("authentication-kubeconfig", path(&kubeconfig)),
             ("authorization-kubeconfig", path(&kubeconfig)),
-            ("bind-address", HOST.to_owned()),
+            ("bind-address", self.host()),
             ("secure-port", METRICS_PORT.to_string()),
             ("tls-cert-file", path(&certificate)),
             ("tls-private-key-file", path(&key)),
@@ -205,7 +245,7 @@ impl<'a> Components<'a> {
         let directory = self.layout.node_dir(node);
         let cni = config::write(
             directory.join("cni/10-orlop.conflist"),
-            &config::cni(self.layout, node),
+            &config::cni(self.layout, self.like, node),
         )?;
         let settings = config::write(
             directory.join("containerd.toml"),
@@ -231,20 +271,20 @@ impl<'a> Components<'a> {
         let kubeconfig = self.kubeconfig(&node.name())?;
         let settings = config::write(
             directory.join("kubelet.json"),
-            &config::kubelet(self.layout, node),
+            &config::kubelet(self.layout, self.like, node),
         )?;
-        let arguments = flags([
+        let mut arguments = flags([
             ("config", path(&settings)),
             ("kubeconfig", path(&kubeconfig)),
             ("hostname-override", node.name()),
-            ("node-ip", node.address()),
-            (
-                "node-labels",
-                format!("topology.kubernetes.io/zone={}", node.zone()),
-            ),
+            ("node-ip", self.like.for_families(|it| it.node(node))),
             ("root-dir", path(&self.layout.kubelet_dir(node))),
             ("cert-dir", path(&directory.join("kubelet-pki"))),
         ]);
+        if !self.like.has(Condition::OneNode) {
+            let zone = format!("topology.kubernetes.io/zone={}", node.zone());
+            arguments.extend(flags([("node-labels", zone)]));
+        }
         self.node_program("kubelet", node, arguments, &[settings, kubeconfig])
     }
 
@@ -252,7 +292,7 @@ impl<'a> Components<'a> {
         let kubeconfig = self.kubeconfig("kube-proxy")?;
         let settings = config::write(
             self.layout.node_dir(node).join("kube-proxy.json"),
-            &config::kube_proxy(&kubeconfig, node),
+            &config::kube_proxy(&kubeconfig, self.like, node),
         )?;
         let arguments = flags([("config", path(&settings))]);
         self.node_program("kube-proxy", node, arguments, &[settings, kubeconfig])
@@ -263,15 +303,50 @@ impl<'a> Components<'a> {
         let arguments = flags([
             ("kubeconfig", path(&kubeconfig)),
             ("node", node.name()),
-            ("services", SERVICES.to_owned()),
+            ("services", self.services()),
         ]);
         self.node_program("netpol", node, arguments, &[kubeconfig])
+    }
+
+    pub(super) fn registry(&self) -> anyhow::Result<Program> {
+        let (executable, settings) = registry::prepare(self.layout)?;
+        config::allow_plain_http(self.layout, &registry::address())?;
+        let mut program = Program {
+            name: "registry".to_owned(),
+            command: vec![path(&executable), "serve".to_owned(), path(&settings)],
+            digest: String::new(),
+            netns: None,
+            cgroup: None,
+        };
+        program.digest = digest(&program, "", &[settings])?;
+        Ok(program)
+    }
+
+    fn admission_plugins(&self) -> String {
+        let mut plugins = vec!["NodeRestriction"];
+        if self.like.has(Condition::AssignedUsers) {
+            // OpenShift enables it. `blockOwnerDeletion` then needs a right on the owner's finalizers.
+            plugins.push("OwnerReferencesPermissionEnforcement");
+        }
+        plugins.join(",")
+    }
+
+    fn host(&self) -> String {
+        self.like.family().host().to_owned()
+    }
+
+    fn url(&self, port: u16) -> String {
+        format!("https://{}", self.like.family().host_with_port(port))
+    }
+
+    fn services(&self) -> String {
+        self.like.for_families(Family::services)
     }
 
     fn kubeconfig(&self, identity: &str) -> anyhow::Result<PathBuf> {
         config::write(
             self.layout.config().join(format!("{identity}.kubeconfig")),
-            &config::kubeconfig(self.layout, identity),
+            &config::kubeconfig(self.layout, self.like, identity),
         )
     }
 
@@ -296,8 +371,17 @@ impl<'a> Components<'a> {
         files: &[PathBuf],
     ) -> anyhow::Result<Program> {
         let mut command = BATCH_POLICY.map(str::to_owned).to_vec();
-        command.push(path(&self.layout.bin().join("cluster")));
-        command.push(component.to_owned());
+        let version = match &self.release {
+            Some(release) if OF_RELEASE.contains(&component) => {
+                command.push(path(&release.join(component)));
+                OLDEST_KUBERNETES
+            }
+            _ => {
+                command.push(path(&self.layout.bin().join("cluster")));
+                command.push(component.to_owned());
+                self.version
+            }
+        };
         command.extend(arguments);
         let mut program = Program {
             name: component.to_owned(),
@@ -306,7 +390,7 @@ impl<'a> Components<'a> {
             netns: None,
             cgroup: None,
         };
-        program.digest = digest(&program, self.version, files)?;
+        program.digest = digest(&program, version, files)?;
         // All components trust the certificate authority, so they restart if it changes.
         program.digest = digest(&program, &program.digest, &[pki::authority(self.layout)])?;
         Ok(program)

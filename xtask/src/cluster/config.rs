@@ -2,12 +2,17 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use super::addresses::{API_PORT, Family};
 use super::files::write_atomically;
-use super::layout::{API_PORT, DNS_SERVICE, HOST, Layout, Node, PODS};
+use super::layout::{Layout, Node};
+use super::like::Like;
 use super::{cgroup, pki};
+use crate::command::output_with_input;
 
 /// The full name. containerd adds `docker.io/` to short names and then does not find them.
 pub(crate) const PAUSE_IMAGE: &str = "docker.io/orlop/pause:local";
@@ -29,14 +34,20 @@ pub(crate) fn write(path: PathBuf, content: &str) -> anyhow::Result<PathBuf> {
     Ok(path)
 }
 
+pub(super) fn base64(text: &str) -> anyhow::Result<String> {
+    /// The program needs milliseconds.
+    const LIMIT: Duration = Duration::from_secs(30);
+    output_with_input(Command::new("base64").arg("--wrap=0"), text, LIMIT)
+}
+
 /// A kubeconfig with the certificate of one identity of [`pki`]. JSON is valid YAML.
-pub(crate) fn kubeconfig(layout: &Layout, identity: &str) -> String {
+pub(super) fn kubeconfig(layout: &Layout, like: &Like, identity: &str) -> String {
     let (certificate, key) = pki::pair(layout, identity);
     let config = json!({
         "apiVersion": "v1",
         "kind": "Config",
         "clusters": [{"name": "orlop-local", "cluster": {
-            "server": format!("https://{HOST}:{API_PORT}"),
+            "server": format!("https://{}", like.family().host_with_port(API_PORT)),
             "certificate-authority": pki::authority(layout),
         }}],
         "users": [{"name": identity, "user": {
@@ -68,13 +79,13 @@ pub(crate) fn audit_policy() -> String {
     }))
 }
 
-pub(crate) fn kubelet(layout: &Layout, node: Node) -> String {
+pub(super) fn kubelet(layout: &Layout, like: &Like, node: Node) -> String {
     let (certificate, key) = pki::pair(layout, &node.name());
     let directory = layout.node_dir(node);
     text(&json!({
         "apiVersion": "kubelet.config.k8s.io/v1beta1",
         "kind": "KubeletConfiguration",
-        "address": node.address(),
+        "address": like.family().node(node),
         "authentication": {
             "anonymous": {"enabled": false},
             "webhook": {"enabled": true},
@@ -85,7 +96,7 @@ pub(crate) fn kubelet(layout: &Layout, node: Node) -> String {
         "tlsPrivateKeyFile": key,
         "containerRuntimeEndpoint": format!("unix://{}", layout.containerd_socket(node).display()),
         "clusterDomain": "cluster.local",
-        "clusterDNS": [DNS_SERVICE],
+        "clusterDNS": [like.family().dns_service()],
         // This file is empty, so that pods do not get the search domains of the machine.
         "resolvConf": layout.config().join("resolv.conf"),
         "cgroupDriver": "cgroupfs",
@@ -116,15 +127,15 @@ pub(crate) fn kubelet(layout: &Layout, node: Node) -> String {
     }))
 }
 
-pub(crate) fn kube_proxy(kubeconfig: &Path, node: Node) -> String {
+pub(super) fn kube_proxy(kubeconfig: &Path, like: &Like, node: Node) -> String {
     text(&json!({
         "apiVersion": "kubeproxy.config.k8s.io/v1alpha1",
         "kind": "KubeProxyConfiguration",
         "clientConnection": {"kubeconfig": kubeconfig},
         "hostnameOverride": node.name(),
-        "bindAddress": node.address(),
+        "bindAddress": like.family().node(node),
         "mode": "iptables",
-        "clusterCIDR": PODS,
+        "clusterCIDR": like.for_families(Family::pods),
         "detectLocalMode": "ClusterCIDR",
         "nodePortAddresses": ["primary"],
         "oomScoreAdj": 0,
@@ -142,7 +153,9 @@ pub(crate) fn kube_proxy(kubeconfig: &Path, node: Node) -> String {
 
 /// Traffic between pods of one node is routed and not bridged. Policies therefore apply to it without
 /// the kernel module br_netfilter.
-pub(crate) fn cni(layout: &Layout, node: Node) -> String {
+pub(super) fn cni(layout: &Layout, like: &Like, node: Node) -> String {
+    let range = |family: Family| json!([{"subnet": family.pods_of(node)}]);
+    let route = |family: Family| json!({"dst": family.everywhere()});
     text(&json!({
         "cniVersion": "0.4.0",
         "name": node.netns(),
@@ -152,8 +165,8 @@ pub(crate) fn cni(layout: &Layout, node: Node) -> String {
                 "ipam": {
                     "type": "host-local",
                     "dataDir": layout.node_dir(node).join("addresses"),
-                    "ranges": [[{"subnet": node.pods()}]],
-                    "routes": [{"dst": "0.0.0.0/0"}],
+                    "ranges": like.families().map(range).collect::<Value>(),
+                    "routes": like.families().map(route).collect::<Value>(),
                 },
             },
             {"type": "portmap", "capabilities": {"portMappings": true}},
@@ -204,6 +217,9 @@ disabled_plugins = [
   [plugins."io.containerd.grpc.v1.cri".cni]
     bin_dir = "/usr/lib/cni"
     conf_dir = "{cni}"
+
+  [plugins."io.containerd.grpc.v1.cri".registry]
+    config_path = "{registries}"
 "#,
         root = directory.join("containerd").display(),
         state = layout.containerd_state(node).display(),
@@ -211,7 +227,18 @@ disabled_plugins = [
         opt = directory.join("opt").display(),
         runc = directory.join("runc").display(),
         cni = directory.join("cni").display(),
+        registries = registries(layout).display(),
     )
+}
+
+/// Lets containerd use a registry without TLS. It reads the file for each pull.
+pub(super) fn allow_plain_http(layout: &Layout, registry: &str) -> anyhow::Result<()> {
+    let file = registries(layout).join(registry).join("hosts.toml");
+    write(file, &format!("[host.\"http://{registry}\"]\n")).map(drop)
+}
+
+fn registries(layout: &Layout) -> PathBuf {
+    layout.config().join("registries")
 }
 
 /// The cgroup of containerd and the kubelet.
@@ -240,8 +267,8 @@ mod tests {
         let layout = layout();
         let mut values = std::collections::BTreeSet::new();
         for node in Node::all() {
-            let kubelet = parsed(&kubelet(&layout, node));
-            let cni = parsed(&cni(&layout, node));
+            let kubelet = parsed(&kubelet(&layout, &Like::default(), node));
+            let cni = parsed(&cni(&layout, &Like::default(), node));
             for value in [
                 &kubelet["containerRuntimeEndpoint"],
                 &kubelet["address"],
@@ -261,11 +288,28 @@ mod tests {
     }
 
     #[test]
+    fn pods_only_get_addresses_and_routes_of_the_families_of_the_cluster() {
+        let node = Node::all().next().unwrap();
+        let both = json!([{"dst": "0.0.0.0/0"}, {"dst": "::/0"}]);
+        for (name, routes) in [("ipv6", json!([{"dst": "::/0"}])), ("dual-stack", both)] {
+            let cni = parsed(&cni(&layout(), &Like::parse([name]).unwrap(), node));
+            let ipam = &cni["plugins"][0]["ipam"];
+            let ranges = ipam["ranges"].as_array().unwrap();
+            assert_eq!(ipam["routes"], routes);
+            assert_eq!(ranges.len(), routes.as_array().unwrap().len());
+            assert_eq!(
+                ranges.last().unwrap()[0]["subnet"],
+                Family::V6.pods_of(node)
+            );
+        }
+    }
+
+    #[test]
     fn the_kubelet_uses_the_socket_of_containerd() {
         let layout = layout();
         let node = Node::all().next().unwrap();
         let served = containerd(&layout, node);
-        let asked = parsed(&kubelet(&layout, node));
+        let asked = parsed(&kubelet(&layout, &Like::default(), node));
         let socket = asked["containerRuntimeEndpoint"]
             .as_str()
             .unwrap()

@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow};
 
-use super::layout::{Layout, Node};
+use super::layout::Layout;
+use super::like::Like;
 use crate::command::output;
 use crate::parallel;
 
@@ -48,10 +49,10 @@ pub(super) fn of_metrics(layout: &Layout, error: &anyhow::Error) -> anyhow::Erro
 }
 
 /// Adds nodes, the pods of DNS with their events and logs, and the last lines of the nodes' logs.
-pub(super) fn of_nodes(layout: &Layout, error: &anyhow::Error) -> anyhow::Error {
-    let kubelets = Node::all().map(|node| format!("kubelet-{}", node.name()));
+pub(super) fn of_nodes(layout: &Layout, like: &Like, error: &anyhow::Error) -> anyhow::Error {
+    let kubelets = like.nodes().map(|node| format!("kubelet-{}", node.name()));
     // These fail in the same way on all nodes.
-    let others = Node::all().take(1).flat_map(|node| {
+    let others = like.nodes().take(1).flat_map(|node| {
         ["containerd", "kube-proxy"].map(|component| format!("{component}-{}", node.name()))
     });
     let logs: Vec<_> = kubelets.chain(others).collect();
@@ -117,7 +118,7 @@ mod tests {
         let log = format!("first\n{}last {}", "line\n".repeat(LINES), "x".repeat(999));
         fs::write(layout.logs().join("kubelet-node-2.log"), log).unwrap();
 
-        let text = of_nodes(&layout, &anyhow!("timed out")).to_string();
+        let text = of_nodes(&layout, &Like::default(), &anyhow!("timed out")).to_string();
 
         fs::remove_dir_all(state).unwrap();
         assert!(text.starts_with("timed out\n"), "{text}");

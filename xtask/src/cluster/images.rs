@@ -1,4 +1,4 @@
-//! Imports images into the nodes. The local cluster has no registry.
+//! Imports images into the nodes, or pushes them to the cluster's registry.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,6 +12,8 @@ use sha2::{Digest, Sha256};
 use super::config::PAUSE_IMAGE;
 use super::files::write_atomically;
 use super::layout::{Layout, Node};
+use super::like::Like;
+use super::{Registry, registry};
 use crate::command::{output, run};
 use crate::go;
 use crate::progress::Progress;
@@ -25,6 +27,9 @@ const LABEL: &str = "orlop.dev/archive";
 /// Imports archives (docker-archive or OCI layout) into all nodes that do not have exactly these images.
 /// Names must be complete: `docker.io/...`.
 ///
+/// If the cluster has a [`Registry`], each `orlop.dev/NAME:TAG` of a docker-archive is pushed to
+/// `ADDRESS/NAME:TAG` instead.
+///
 /// # Errors
 /// An archive cannot be read or imported, or does not name its images.
 pub(crate) fn import(
@@ -32,17 +37,25 @@ pub(crate) fn import(
     archives: &[PathBuf],
     progress: Progress,
 ) -> anyhow::Result<()> {
-    for archive in archives {
-        let contents = Contents::of(archive)
-            .with_context(|| format!("failed to read the image archive {}", archive.display()))?;
-        let lacking = nodes_without(layout, &contents)?;
-        if !lacking.is_empty() {
-            progress.step(&format!("import {}", contents.names.join(", ")), || {
-                import_into_all(layout, &lacking, archive, &contents)
-            })?;
+    let registry: Option<Registry> = registry(layout);
+    archives.iter().try_for_each(|archive| match &registry {
+        Some(registry) => {
+            let Contents { names, digest } = Contents::of(archive)?;
+            registry.push(archive, &names, &digest, progress)
         }
+        None => import_archive(layout, archive, progress),
+    })
+}
+
+fn import_archive(layout: &Layout, archive: &Path, progress: Progress) -> anyhow::Result<()> {
+    let contents = Contents::of(archive)?;
+    let lacking = nodes_without(layout, &contents)?;
+    if lacking.is_empty() {
+        return Ok(());
     }
-    Ok(())
+    progress.step(&format!("import {}", contents.names.join(", ")), || {
+        import_into_all(layout, &lacking, archive, &contents)
+    })
 }
 
 /// Creates and imports the image of the pause program.
@@ -52,11 +65,11 @@ pub(crate) fn import_pause(layout: &Layout, progress: Progress) -> anyhow::Resul
         let program = go::pause(layout)?;
         create(layout, &program, &[], PAUSE_IMAGE).context("failed to create the pause image")?;
     }
-    import(layout, &[archive], progress)
+    import_archive(layout, &archive, progress)
 }
 
 /// Creates and imports an image with one static program of the folder `bin`. `others` are further
-/// files of that folder.
+/// files of that folder. The image is never pushed, so it keeps its name.
 pub(crate) fn import_program(
     layout: &Layout,
     program: &Path,
@@ -66,7 +79,7 @@ pub(crate) fn import_program(
 ) -> anyhow::Result<()> {
     let archive = create(layout, program, others, image);
     let archive = archive.with_context(|| format!("failed to create {image}"))?;
-    import(layout, &[archive], progress)
+    import_archive(layout, &archive, progress)
 }
 
 /// The images in an archive.
@@ -81,8 +94,9 @@ impl Contents {
     fn of(archive: &Path) -> anyhow::Result<Self> {
         match member(archive, "manifest.json") {
             Ok(manifest) => Self::of_docker(&manifest, |config| member(archive, config)),
-            Err(_) => Self::of_oci(&member(archive, "index.json")?),
+            Err(_) => member(archive, "index.json").and_then(|index| Self::of_oci(&index)),
         }
+        .with_context(|| format!("failed to read the image archive {}", archive.display()))
     }
 
     fn of_docker(
@@ -143,7 +157,7 @@ impl Contents {
 fn nodes_without(layout: &Layout, contents: &Contents) -> anyhow::Result<Vec<Node>> {
     let label = contents.label();
     let mut lacking = Vec::new();
-    for node in Node::all() {
+    for node in Like::of(layout)?.nodes() {
         let present = output(ctr(layout, node).args(["images", "list"]), QUERY_LIMIT)?;
         if !contents
             .names

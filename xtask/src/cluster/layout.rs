@@ -1,4 +1,4 @@
-//! Files and addresses of the local cluster.
+//! Files and nodes of the local cluster.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -7,23 +7,6 @@ use anyhow::{Context, bail, ensure};
 
 use crate::workspace;
 
-/// All addresses of the cluster: the network of the nodes, then pods, then cluster IPs of Services.
-pub(crate) const RANGE: &str = "10.231.0.0/16";
-/// Prefix length of the network that connects the host with the nodes.
-pub(crate) const NODES_PREFIX: u8 = 24;
-/// The host's address in the network of the nodes. The control plane listens there.
-pub(crate) const HOST: &str = "10.231.0.1";
-/// The pods of all nodes.
-pub(crate) const PODS: &str = "10.231.16.0/20";
-/// The cluster IPs of Services.
-pub(crate) const SERVICES: &str = "10.231.128.0/20";
-/// The Service `kubernetes`, which always gets the first cluster IP.
-pub(crate) const API_SERVICE: &str = "10.231.128.1";
-/// The Service of the DNS servers.
-pub(crate) const DNS_SERVICE: &str = "10.231.128.10";
-pub(crate) const API_PORT: u16 = 6443;
-/// Port of metrics-server, to which the API server forwards requests for the metrics API.
-pub(crate) const METRICS_PORT: u16 = 6444;
 pub(crate) const BRIDGE: &str = "orlop0";
 /// Prefix of the names of network namespaces, links and cgroups.
 pub(crate) const PREFIX: &str = "orlop-";
@@ -37,6 +20,7 @@ pub(crate) struct Node {
 }
 
 impl Node {
+    /// All nodes that a cluster can have.
     pub(crate) fn all() -> impl Iterator<Item = Self> {
         (1..=ZONES).map(|number| Self { number })
     }
@@ -48,21 +32,16 @@ impl Node {
             .with_context(|| format!("zone {zone} does not exist; there are {ZONES} zones"))
     }
 
+    pub(super) fn number(self) -> u8 {
+        self.number
+    }
+
     pub(crate) fn name(self) -> String {
         format!("node-{}", self.number)
     }
 
     pub(crate) fn zone(self) -> String {
         format!("zone-{}", self.number)
-    }
-
-    pub(crate) fn address(self) -> String {
-        format!("10.231.0.{}", 10 + self.number)
-    }
-
-    /// The range of this node's pods.
-    pub(crate) fn pods(self) -> String {
-        format!("10.231.{}.0/24", 16 + self.number)
     }
 
     pub(crate) fn netns(self) -> String {
@@ -175,6 +154,15 @@ impl Layout {
 
     pub(crate) fn images(&self) -> PathBuf {
         self.state.join("images")
+    }
+
+    /// The names of the imitated conditions, one in each line. The default cluster has no such file.
+    pub(super) fn like(&self) -> PathBuf {
+        self.state.join("like")
+    }
+
+    pub(super) fn registry(&self) -> PathBuf {
+        self.state.join("registry")
     }
 
     pub(crate) fn nodes(&self) -> PathBuf {

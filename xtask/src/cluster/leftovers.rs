@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+use super::addresses::Family;
 use super::files::remove_if_present;
-use super::layout::{Layout, Node, RANGE};
+use super::layout::{Layout, Node};
 use super::{cgroup, mounts, network, process};
 use crate::command::output;
 use crate::folder::{self, list};
@@ -35,15 +36,15 @@ pub(crate) fn remove_files(layout: &Layout) -> anyhow::Result<()> {
         layout.etcd(),
         layout.run(),
         layout.config(),
+        layout.registry(),
         layout.pki(),
     ];
     let kubelets = Node::all().map(|node| layout.kubelet_dir(node));
     for directory in directories.into_iter().chain(kubelets) {
         folder::remove(&directory)?;
     }
-    if layout.kubeconfig().exists() {
-        fs::remove_file(layout.kubeconfig())?;
-    }
+    remove_if_present(&layout.kubeconfig())?;
+    remove_if_present(&layout.like())?;
     for file in files_elsewhere(layout)? {
         remove_if_present(&file)?;
     }
@@ -71,7 +72,9 @@ pub(crate) fn find(layout: &Layout) -> anyhow::Result<Vec<String>> {
     report("mount", shown(&mounts::below(layout.state())?));
     report("network namespace", network::namespaces()?);
     report("link", network::links()?);
-    report("route", network::routes()?);
+    for family in Family::ALL {
+        report("route", network::routes(family)?);
+    }
     report("cgroup", shown(&cgroup::existing()?));
     report("file", shown(&files_elsewhere(layout)?));
     for tool in ["iptables-save", "ip6tables-save"] {
@@ -121,12 +124,12 @@ fn files_elsewhere(layout: &Layout) -> anyhow::Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-/// Lines of `iptables-save` with an address of the cluster's range, which is a /16.
+/// Lines of `iptables-save` with an address of the cluster's ranges.
 fn rules_of_cluster(saved: &str) -> Vec<String> {
-    let prefix = RANGE.trim_end_matches("0.0/16");
+    let starts = Family::ALL.map(Family::range_start);
     saved
         .lines()
-        .filter(|line| line.contains(prefix))
+        .filter(|line| starts.iter().any(|start| line.contains(start)))
         .map(str::to_owned)
         .collect()
 }

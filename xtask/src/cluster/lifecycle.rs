@@ -9,10 +9,13 @@ use anyhow::{Context, bail, ensure};
 
 use super::components::Components;
 use super::layout::{Layout, Node};
+use super::like::{Condition, Like};
 use super::liveness::{self, while_all_run};
 use super::process::{self, Program};
 use super::record::{self, Record};
-use super::{bootstrap, cgroup, images, leftovers, mounts, network, packages, pki, sysctl};
+use super::{
+    bootstrap, cgroup, images, leftovers, mounts, network, packages, pki, registry, sysctl,
+};
 use crate::command::wait_until;
 use crate::parallel::both;
 use crate::progress::Progress;
@@ -31,30 +34,46 @@ const KILL_LIMIT: Duration = Duration::from_secs(20);
 /// This user is not root, a program cannot be built, or a component is not ready in time. The error
 /// names the logs.
 pub(crate) fn up(layout: &Layout, progress: Progress) -> anyhow::Result<Target> {
-    packages::require_root("up")?;
-    layout.ensure_usable_path()?;
-    let _lock = lock(layout)?;
-    ensure_no_other_checkout(layout)?;
+    let _lock = reserve(layout)?;
+    let like = &Like::of(layout)?;
+    if *like != Like::default() {
+        progress.line(&format!("the cluster imitates: {like}"));
+    }
+    let mut needed = packages::OF_NODES.to_vec();
+    if like.has(Condition::PrivateRegistry) {
+        needed.extend(registry::PACKAGES);
+    }
     let (version, ()) = both(
         || go::cluster(layout, progress),
-        || packages::ensure(&packages::OF_NODES, progress),
+        || packages::ensure(&needed, progress),
     )?;
     go::pause(layout)?;
-    pki::ensure(layout).context("failed to create the cluster's certificates")?;
+    pki::ensure(layout, like).context("failed to create the cluster's certificates")?;
     sysctl::record(layout)?;
-    progress.step("connect three zones", || {
+    progress.step("connect the nodes", || {
         remove_nodes_of_another_cluster(layout)?;
-        for node in Node::all().filter(|node| !network::netns(*node).exists()) {
+        for node in like.nodes().filter(|node| !network::netns(*node).exists()) {
             // Processes that still run are in a namespace that cannot be reached any more.
             kill_node(layout, node)?;
         }
-        network::ensure(layout)
+        network::ensure(layout, like)
     })?;
     end_unrecorded(layout, &layout.bin())?;
     liveness::forget_ended(layout)?;
-    let components = Components::new(layout, &version)?;
-    start_control_plane(layout, &components, &version, progress)?;
-    start_nodes(layout, &components, progress)?;
+    let components = Components::new(layout, like, &version, progress)?;
+    start_control_plane(layout, like, &components, &version, progress)?;
+    start_nodes(layout, like, &components, progress)?;
+    if like.has(Condition::PrivateRegistry) {
+        progress.step("start the registry", || {
+            ensure_running(layout, &components.registry()?)?;
+            while_all_run(layout, |_| registry::wait_for_start())
+        })?;
+    }
+    if like.has(Condition::AssignedUsers) {
+        progress.step("wait for the assignment of users", || {
+            while_all_run(layout, bootstrap::wait_for_assigned_users)
+        })?;
+    }
     Ok(Target::Local {
         kubeconfig: layout.kubeconfig(),
     })
@@ -95,6 +114,15 @@ pub(crate) fn down(layout: &Layout, progress: Progress) -> anyhow::Result<()> {
     })
 }
 
+/// Checks that this checkout can start a cluster, and returns the lock of `up` and `down`.
+pub(super) fn reserve(layout: &Layout) -> anyhow::Result<File> {
+    packages::require_root("up")?;
+    layout.ensure_usable_path()?;
+    let lock = lock(layout)?;
+    ensure_no_other_checkout(layout)?;
+    Ok(lock)
+}
+
 /// Kills all processes of a node: containers, shims and components.
 pub(crate) fn kill_node(layout: &Layout, node: Node) -> anyhow::Result<()> {
     let suffix = format!("-{}", node.name());
@@ -119,6 +147,7 @@ pub(crate) fn kill_node(layout: &Layout, node: Node) -> anyhow::Result<()> {
 
 fn start_control_plane(
     layout: &Layout,
+    like: &Like,
     components: &Components<'_>,
     version: &str,
     progress: Progress,
@@ -139,7 +168,7 @@ fn start_control_plane(
         while_all_run(layout, bootstrap::wait_for_apiserver)?;
         ensure_running(layout, &components.controller_manager()?)?;
         ensure_running(layout, &components.scheduler()?)?;
-        bootstrap::apply(layout, version)?;
+        bootstrap::apply(layout, like, version)?;
         // Without the access rights that were just applied, it would fail and wait before it retries.
         ensure_running(layout, &components.provisioner()?)?;
         ensure_running(layout, &components.metrics_server()?)?;
@@ -149,11 +178,12 @@ fn start_control_plane(
 
 fn start_nodes(
     layout: &Layout,
+    like: &Like,
     components: &Components<'_>,
     progress: Progress,
 ) -> anyhow::Result<()> {
-    progress.step("start three container runtimes", || {
-        for node in Node::all() {
+    progress.step("start the container runtimes", || {
+        for node in like.nodes() {
             cgroup::create(node)?;
             fs::create_dir_all(layout.node_dir(node).join("volumes"))?;
             remove_dead_containers(layout, node)?;
@@ -162,19 +192,19 @@ fn start_nodes(
         Ok(())
     })?;
     images::import_pause(layout, progress)?;
-    progress.step("start three nodes", || {
-        for node in Node::all() {
+    progress.step("start the nodes", || {
+        for node in like.nodes() {
             ensure_running(layout, &components.kubelet(node)?)?;
             ensure_running(layout, &components.kube_proxy(node)?)?;
         }
-        while_all_run(layout, bootstrap::wait_for_registration)?;
-        for node in Node::all() {
+        while_all_run(layout, |it| bootstrap::wait_for_registration(it, like))?;
+        for node in like.nodes() {
             ensure_running(layout, &components.netpol(node)?)?;
         }
-        while_all_run(layout, bootstrap::wait_for_nodes)
+        while_all_run(layout, |it| bootstrap::wait_for_nodes(it, like))
     })?;
     progress.step("wait for DNS", || {
-        while_all_run(layout, bootstrap::wait_for_dns)
+        while_all_run(layout, |it| bootstrap::wait_for_dns(it, like))
     })
 }
 

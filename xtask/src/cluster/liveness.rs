@@ -22,7 +22,10 @@ pub(super) fn forget_ended(layout: &Layout) -> Result<()> {
 ///
 /// # Errors
 /// The wait fails, or a component has ended. The error then contains the end of its log.
-pub(super) fn while_all_run(layout: &Layout, wait: fn(&Layout) -> Result<()>) -> Result<()> {
+pub(super) fn while_all_run(
+    layout: &Layout,
+    wait: impl FnOnce(&Layout) -> Result<()> + Send,
+) -> Result<()> {
     let (finished, is_waiting) = mpsc::channel::<()>();
     let wait = || {
         let result = wait(layout);

@@ -1,6 +1,7 @@
 //! The local Kubernetes with three zones. Each zone is one node in a network namespace of its own. All
 //! files are below `target/cluster`.
 
+mod addresses;
 mod bootstrap;
 mod cgroup;
 mod components;
@@ -20,6 +21,7 @@ mod pki;
 mod process;
 mod proxy;
 mod record;
+mod registry;
 mod sysctl;
 pub(crate) mod zone;
 
@@ -28,3 +30,4 @@ pub(crate) use lifecycle::{down, up};
 pub(crate) use like::imitate;
 pub(crate) use process::LAUNCH;
 pub(crate) use proxy::proxy_exceptions;
+pub(crate) use registry::{Registry, registry};

@@ -9,35 +9,33 @@ use std::time::Duration;
 use anyhow::{Context, ensure};
 use serde::Deserialize;
 
-use super::layout::{BRIDGE, HOST, Layout, NODES_PREFIX, Node, PREFIX, RANGE, SERVICES};
+use super::addresses::Family;
+use super::layout::{BRIDGE, Layout, Node, PREFIX};
+use super::like::Like;
 use crate::command::{output, run};
 
 const LIMIT: Duration = Duration::from_secs(10);
 
 /// Creates the bridge, namespaces, links and routes that are missing.
-pub(crate) fn ensure(layout: &Layout) -> anyhow::Result<()> {
+pub(crate) fn ensure(layout: &Layout, like: &Like) -> anyhow::Result<()> {
     if !link_exists(BRIDGE) {
-        ensure_range_is_free()?;
+        like.families().try_for_each(ensure_range_is_free)?;
         ip(&format!("link add {BRIDGE} type bridge"))?;
     }
     let alias = ["link", "set", BRIDGE, "alias"];
     run(Command::new("ip").args(alias).arg(layout.state()), LIMIT)?;
-    ip(&format!(
-        "address replace {HOST}/{NODES_PREFIX} dev {BRIDGE}"
-    ))?;
     ip(&format!("link set {BRIDGE} up"))?;
-    for node in Node::all() {
-        ensure_node(node).with_context(|| format!("failed to connect {}", node.name()))?;
+    for node in like.nodes() {
+        ensure_node(like, node).with_context(|| format!("failed to connect {}", node.name()))?;
     }
-    for node in Node::all() {
-        ip(&format!(
-            "route replace {} via {}",
-            node.pods(),
-            node.address()
-        ))?;
-    }
-    if gateway()?.is_none() {
-        choose_gateway()?;
+    for family in like.families() {
+        ip(&add_address(family, family.host(), BRIDGE))?;
+        for node in like.nodes() {
+            ip(&route_to_pods(family, node))?;
+        }
+        if gateway(family)?.is_none() {
+            choose_gateway(family)?;
+        }
     }
     Ok(())
 }
@@ -48,15 +46,15 @@ pub(crate) fn netns(node: Node) -> PathBuf {
 }
 
 /// Disconnects the node.
-pub(crate) fn cut(node: Node) -> anyhow::Result<()> {
+pub(crate) fn cut(like: &Like, node: Node) -> anyhow::Result<()> {
     ip(&format!("link set {} down", node.link()))?;
-    choose_gateway()
+    like.families().try_for_each(choose_gateway)
 }
 
 /// Connects the node again.
-pub(crate) fn heal(node: Node) -> anyhow::Result<()> {
-    ensure_node(node)?;
-    choose_gateway()
+pub(crate) fn heal(like: &Like, node: Node) -> anyhow::Result<()> {
+    ensure_node(like, node)?;
+    like.families().try_for_each(choose_gateway)
 }
 
 /// The state directory of the checkout whose cluster runs on this machine. The bridge's alias contains it.
@@ -116,17 +114,16 @@ pub(crate) fn links() -> anyhow::Result<Vec<String>> {
 }
 
 /// Destinations of the host's routes to addresses of the cluster.
-pub(crate) fn routes() -> anyhow::Result<Vec<String>> {
-    let text = output(Command::new("ip").args(["-json", "route", "show"]), LIMIT)?;
-    let all = parse_routes(&text)?;
+pub(super) fn routes(family: Family) -> anyhow::Result<Vec<String>> {
+    let all = show_routes(family, &[])?;
     Ok(all
         .into_iter()
         .map(|route| route.destination)
-        .filter(|to| is_in_range(to))
+        .filter(|to| to.starts_with(family.range_start()))
         .collect())
 }
 
-fn ensure_node(node: Node) -> anyhow::Result<()> {
+fn ensure_node(like: &Like, node: Node) -> anyhow::Result<()> {
     let (name, link) = (node.netns(), node.link());
     // After a reboot the file exists without its namespace.
     if netns(node).exists() && inside(node, "link show lo").is_err() {
@@ -147,50 +144,82 @@ fn ensure_node(node: Node) -> anyhow::Result<()> {
     ip(&format!("link set {link} master {BRIDGE}"))?;
     ip(&format!("link set {link} up"))?;
     inside(node, "link set lo up")?;
-    inside(
-        node,
-        &format!("address replace {}/{NODES_PREFIX} dev eth0", node.address()),
-    )?;
     inside(node, "link set eth0 up")?;
-    for other in Node::all().filter(|other| *other != node) {
+    for family in like.families() {
+        for (key, value) in node_settings(family) {
+            sysctl(node, key, value)?;
+        }
+        inside(node, &add_address(family, &family.node(node), "eth0"))?;
+        for other in like.nodes().filter(|other| *other != node) {
+            inside(node, &route_to_pods(family, other))?;
+        }
+        // The node's own connections to Services need a route before the rules of kube-proxy apply to
+        // them. This route leads nowhere, so a Service without rules is unreachable.
         inside(
             node,
-            &format!("route replace {} via {}", other.pods(), other.address()),
+            &format!("route replace {} dev eth0", family.services()),
         )?;
-    }
-    // The node's own connections to Services need a route before the rules of kube-proxy apply to them.
-    // This route leads nowhere, so a Service without rules is unreachable.
-    inside(node, &format!("route replace {SERVICES} dev eth0"))?;
-    for (key, value) in [("ip_forward", "1"), ("conf/all/send_redirects", "0")] {
-        sysctl(node, key, value)?;
     }
     Ok(())
 }
 
+/// Files below `/proc/sys/net` with their values.
+fn node_settings(family: Family) -> [(&'static str, &'static str); 2] {
+    match family {
+        Family::V4 => [
+            ("ipv4/ip_forward", "1"),
+            ("ipv4/conf/all/send_redirects", "0"),
+        ],
+        Family::V6 => [
+            ("ipv6/conf/all/forwarding", "1"),
+            // The link to a new pod would be unusable during the detection of duplicate addresses.
+            ("ipv6/conf/default/accept_dad", "0"),
+        ],
+    }
+}
+
+fn add_address(family: Family, address: &str, link: &str) -> String {
+    // No program can listen on an address during the detection of duplicates.
+    let (prefix, flags) = (family.nodes_prefix(), family.choose("", " nodad"));
+    format!("address replace {address}/{prefix} dev {link}{flags}")
+}
+
+fn route_to_pods(family: Family, node: Node) -> String {
+    format!(
+        "route replace {} via {}",
+        family.pods_of(node),
+        family.node(node)
+    )
+}
+
 /// Routes the host's connections to cluster IPs through the first connected node, if the present node is
 /// disconnected. Existing connections of the host break then, because the old node translates them.
-fn choose_gateway() -> anyhow::Result<()> {
+fn choose_gateway(family: Family) -> anyhow::Result<()> {
     let Some(node) = Node::all().find(|node| is_up(*node)) else {
         return Ok(());
     };
-    let current = gateway()?;
-    let stays =
-        Node::all().any(|node| is_up(node) && current.as_deref() == Some(node.address().as_str()));
+    let current = gateway(family)?;
+    let stays = Node::all().any(|node| is_up(node) && current == Some(family.node(node)));
     if stays {
         return Ok(());
     }
-    ip(&format!("route replace {SERVICES} via {}", node.address()))
+    ip(&format!(
+        "route replace {} via {}",
+        family.services(),
+        family.node(node)
+    ))
 }
 
 /// Address of the node through which the host reaches cluster IPs.
-fn gateway() -> anyhow::Result<Option<String>> {
-    let text = output(
-        Command::new("ip").args(["-json", "route", "show", SERVICES]),
-        LIMIT,
-    )?;
-    Ok(parse_routes(&text)?
-        .into_iter()
-        .find_map(|route| route.gateway))
+fn gateway(family: Family) -> anyhow::Result<Option<String>> {
+    let routes = show_routes(family, &[family.services()])?;
+    Ok(routes.into_iter().find_map(|route| route.gateway))
+}
+
+fn show_routes(family: Family, selector: &[&str]) -> anyhow::Result<Vec<Route>> {
+    let mut command = Command::new("ip");
+    command.args([family.choose("-4", "-6"), "-json", "route", "show"]);
+    parse_routes(&output(command.args(selector), LIMIT)?)
 }
 
 fn is_up(node: Node) -> bool {
@@ -206,11 +235,12 @@ fn link_exists(name: &str) -> bool {
     Path::new("/sys/class/net").join(name).exists()
 }
 
-fn ensure_range_is_free() -> anyhow::Result<()> {
-    let taken = routes()?;
+fn ensure_range_is_free(family: Family) -> anyhow::Result<()> {
+    let taken = routes(family)?;
     ensure!(
         taken.is_empty(),
-        "this machine already uses addresses of the cluster's range {RANGE}: {}",
+        "this machine already uses addresses of the cluster's range {}: {}",
+        family.range(),
         taken.join(", ")
     );
     Ok(())
@@ -231,20 +261,8 @@ fn parse_routes(json: &str) -> anyhow::Result<Vec<Route>> {
     serde_json::from_str(json).context("failed to read the host's routes")
 }
 
-/// Whether a destination is in the cluster's range, which is a /16.
-fn is_in_range(destination: &str) -> bool {
-    let octets = |address: &str| {
-        address
-            .split('.')
-            .take(2)
-            .map(str::to_owned)
-            .collect::<Vec<_>>()
-    };
-    octets(destination) == octets(RANGE)
-}
-
 fn sysctl(node: Node, key: &str, value: &str) -> anyhow::Result<()> {
-    let script = format!("echo {value} > /proc/sys/net/ipv4/{key}");
+    let script = format!("echo {value} > /proc/sys/net/{key}");
     let mut command = Command::new("nsenter");
     command
         .arg(format!("--net={}", netns(node).display()))
@@ -263,14 +281,6 @@ fn ip(words: &str) -> anyhow::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn routes_to_the_range_are_recognised() {
-        assert!(is_in_range("10.231.17.0/24"));
-        assert!(is_in_range("10.231.0.0/16"));
-        assert!(!is_in_range("10.23.0.0/16"));
-        assert!(!is_in_range("default"));
-    }
 
     #[test]
     fn routes_are_read_from_the_output_of_ip() {

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::layout::{API_SERVICE, HOST, Layout, Node};
+use super::layout::Layout;
+use super::like::Like;
 use crate::command;
 
 /// File of the authority that all components trust.
@@ -28,8 +29,8 @@ struct Identity {
 }
 
 /// Creates the keys and certificates that are missing.
-pub(crate) fn ensure(layout: &Layout) -> anyhow::Result<()> {
-    let identities = serde_json::to_string(&identities())?;
+pub(crate) fn ensure(layout: &Layout, like: &Like) -> anyhow::Result<()> {
+    let identities = serde_json::to_string(&identities(like))?;
     let mut certificates = Command::new(layout.bin().join("cluster"));
     certificates.arg("certificates").arg(layout.pki());
     command::output_with_input(&mut certificates, &identities, LIMIT).map(drop)
@@ -60,10 +61,11 @@ impl Identity {
     }
 }
 
-fn identities() -> Vec<Identity> {
+fn identities(like: &Like) -> Vec<Identity> {
+    let family = like.family();
     let mut all = vec![
         Identity {
-            addresses: vec![HOST.to_owned(), API_SERVICE.to_owned()],
+            addresses: vec![family.host().to_owned(), family.api_service().to_owned()],
             names: vec![
                 "kubernetes",
                 "kubernetes.default",
@@ -73,7 +75,7 @@ fn identities() -> Vec<Identity> {
             ..Identity::new("apiserver", "kube-apiserver")
         },
         Identity {
-            addresses: vec![HOST.to_owned()],
+            addresses: vec![family.host().to_owned()],
             ..Identity::new("etcd", "etcd")
         },
         Identity::new("etcd-client", "kube-apiserver"),
@@ -99,9 +101,9 @@ fn identities() -> Vec<Identity> {
             ..Identity::new("front-proxy", "front-proxy")
         },
     ];
-    all.extend(Node::all().map(|node| Identity {
+    all.extend(like.nodes().map(|node| Identity {
         organization: "system:nodes",
-        addresses: vec![node.address()],
+        addresses: like.families().map(|it| it.node(node)).collect(),
         ..Identity::new(&node.name(), &format!("system:node:{}", node.name()))
     }));
     all

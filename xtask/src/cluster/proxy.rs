@@ -2,7 +2,7 @@
 
 use std::env;
 
-use super::layout::RANGE;
+use super::addresses::Family;
 
 /// Variables for programs that use the cluster. Their downloads still use the proxy.
 pub(crate) fn proxy_exceptions() -> [(&'static str, String); 2] {
@@ -17,7 +17,7 @@ fn with_cluster(exceptions: impl Iterator<Item = String>) -> String {
     all.dedup();
     // A star is only valid alone.
     if all != ["*"] {
-        all.push(RANGE.to_owned());
+        all.extend(Family::ALL.map(|family| family.range().to_owned()));
     }
     all.join(",")
 }
@@ -27,10 +27,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_range_of_the_cluster_is_added_to_the_exceptions_of_the_user() {
+    fn the_ranges_of_the_cluster_are_added_to_the_exceptions_of_the_user() {
         let with = |values: &[&str]| with_cluster(values.iter().map(|it| (*it).to_owned()));
-        assert_eq!(with(&[]), RANGE);
-        assert_eq!(with(&["a,b", "", "a,b"]), format!("a,b,{RANGE}"));
+        let ranges = Family::ALL.map(Family::range).join(",");
+        assert_eq!(with(&[]), ranges);
+        assert_eq!(with(&["a,b", "", "a,b"]), format!("a,b,{ranges}"));
         assert_eq!(with(&["*"]), "*");
     }
 }
