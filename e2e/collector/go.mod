@@ -4,6 +4,7 @@ module orlop.dev/e2e/collector
 go 1.26.3
 
 require (
+	github.com/open-telemetry/opentelemetry-collector-contrib/connector/failoverconnector v0.146.0
 	github.com/open-telemetry/opentelemetry-collector-contrib/connector/otlpjsonconnector v0.146.0
 	github.com/open-telemetry/opentelemetry-collector-contrib/exporter/elasticsearchexporter v0.146.0
 	github.com/open-telemetry/opentelemetry-collector-contrib/exporter/opensearchexporter v0.146.0

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log"
 
+	"github.com/open-telemetry/opentelemetry-collector-contrib/connector/failoverconnector"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/connector/otlpjsonconnector"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/exporter/elasticsearchexporter"
 	"github.com/open-telemetry/opentelemetry-collector-contrib/exporter/opensearchexporter"
@@ -69,6 +70,7 @@ func factories() (otelcol.Factories, error) {
 		transformprocessor.NewFactory(),
 	)
 	all.Connectors, errs[3] = otelcol.MakeFactoryMap[connector.Factory](
+		failoverconnector.NewFactory(),
 		forwardconnector.NewFactory(),
 		otlpjsonconnector.NewFactory(),
 	)

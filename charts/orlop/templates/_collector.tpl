@@ -12,7 +12,7 @@
 {{- toJson $targets -}}
 {{- end -}}
 
-{{/* files/collector.yaml with the files to read and the exporters. */}}
+{{/* files/collector.yaml with the files to read and the targets. */}}
 {{- define "orlop.collector.config" -}}
 {{- $config := .Files.Get "files/collector.yaml" | fromYaml -}}
 {{- $files := list -}}
@@ -26,11 +26,47 @@
 {{- end -}}
 {{- $_ := set $config.receivers.filelog "include" $files -}}
 
-{{- $exporters := dict -}}
-{{- $batch := dict "flush_timeout" "1s" "sizer" "bytes" "min_size" 1000000 "max_size" 3000000 -}}
-{{- $queue := dict "storage" "file_storage" "sizer" "bytes" "queue_size" 200000000 "block_on_overflow" true "num_consumers" 2 "batch" $batch -}}
-{{- $retry := dict "max_elapsed_time" 0 "initial_interval" "1s" "max_interval" "15s" -}}
-{{- range $name, $target := include "orlop.collector.targets" . | fromJson -}}
+{{- $targets := include "orlop.collector.targets" . | fromJson -}}
+{{- $pipelines := $config.service.pipelines -}}
+{{- range $server := list "elasticsearch" "opensearch" -}}
+{{- range $section := list $config.receivers $config.processors $config.connectors $config.exporters $pipelines -}}
+{{- range keys $section -}}
+{{- if and (contains $server .) (not (hasKey $targets $server)) -}}
+{{- $_ := unset $section . -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- $exporters := $config.exporters -}}
+{{- range $name, $target := $targets -}}
+{{- $client := include "orlop.collector.client" (list $name $target) | fromJson -}}
+{{- $queues := dict "pods" (printf "otlp_http/%s_pods" $name) "otlp" (printf "otlp_http/%s_programs" $name) -}}
+{{- if eq $name "opensearch" -}}
+{{- $_ := set $exporters.opensearch "http" $client -}}
+{{- $_ := set (get $exporters "opensearch/fallback") "http" $client -}}
+{{- else if eq $name "elasticsearch" -}}
+{{- $_ := merge $exporters.elasticsearch $client -}}
+{{- else -}}
+{{- $exporter := printf "otlp_%s" $target.protocol -}}
+{{- $_ := set $exporters $exporter (merge $client $exporters.otlp) -}}
+{{- $queues = dict "pods" $exporter "otlp" $exporter -}}
+{{- end -}}
+{{- range $origin, $queue := $queues -}}
+{{- range list "logs" "traces" -}}
+{{- $pipeline := get $pipelines (printf "%s/%s" . $origin) -}}
+{{- $_ := set $pipeline "exporters" (append $pipeline.exporters $queue) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- $_ := unset $exporters "otlp" -}}
+{{- toPrettyJson $config -}}
+{{- end -}}
+
+{{/* The settings of the connection to a target. The argument is a list of its name and its values. */}}
+{{- define "orlop.collector.client" -}}
+{{- $name := first . -}}
+{{- $target := last . -}}
 {{- /* The collector expands `$`. */ -}}
 {{- $client := dict "endpoint" (replace "$" "$$" $target.url) -}}
 {{- if $target.authorizationSecret -}}
@@ -39,20 +75,19 @@
 {{- if $target.caSecret -}}
 {{- $_ := set $client "tls" (dict "ca_file" (printf "/etc/ca/%s/ca.crt" $name)) -}}
 {{- end -}}
-{{- $exporter := dict "sending_queue" $queue -}}
-{{- if eq $name "opensearch" -}}
-{{- $_ := merge $exporter (dict "http" $client "retry_on_failure" $retry "logs_index" "ss4o_logs-orlop" "traces_index" "ss4o_traces-orlop" "logs_index_time_format" "yyyy.MM.dd" "traces_index_time_format" "yyyy.MM.dd") -}}
-{{- else if eq $name "elasticsearch" -}}
-{{- $_ := merge $exporter $client (dict "retry" (dict "max_retries" 20 "max_interval" "15s")) -}}
-{{- else -}}
-{{- $_ := merge $exporter $client (dict "retry_on_failure" $retry) -}}
-{{- $name = printf "otlp_%s" $target.protocol -}}
+{{- if eq (get $target "protocol") "grpc" -}}
+{{- /* The collector does not start with a path or without a port, and uses TLS also for `http://`. */ -}}
+{{- $url := trimSuffix "/" $client.endpoint -}}
+{{- if not (regexMatch "^https?://[^/]+:[0-9]+$" $url) -}}
+{{- fail "collector.otlp.url needs a port and no path for gRPC; write it like http://tempo.monitoring:4317" -}}
 {{- end -}}
-{{- $_ := set $exporters $name $exporter -}}
+{{- $_ := set $client "endpoint" $url -}}
+{{- if hasPrefix "http://" $url -}}
+{{- if $target.caSecret -}}
+{{- fail "collector.otlp.caSecret needs TLS; start collector.otlp.url with https://" -}}
 {{- end -}}
-{{- $_ := set $config "exporters" $exporters -}}
-{{- range list "logs/export" "traces/export" -}}
-{{- $_ := set (get $config.service.pipelines .) "exporters" (keys $exporters | sortAlpha) -}}
+{{- $_ := set $client "tls" (dict "insecure" true) -}}
 {{- end -}}
-{{- toPrettyJson $config -}}
+{{- end -}}
+{{- toJson $client -}}
 {{- end -}}

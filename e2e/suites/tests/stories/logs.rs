@@ -3,6 +3,8 @@
 mod collector;
 mod edge;
 mod opensearch;
+mod process;
+mod targets;
 
 use std::{collections::BTreeSet, fs, net::SocketAddr};
 

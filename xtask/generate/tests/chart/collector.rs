@@ -6,6 +6,12 @@ use super::{objects, of_kind, rendered};
 
 const ENABLED: &str = "collector.enabled=true";
 
+fn config(objects: &[Value]) -> Value {
+    let mut maps = of_kind(objects, "ConfigMap").into_iter();
+    let text = maps.find_map(|map| map["data"]["config.yaml"].as_str());
+    serde_json::from_str(text.unwrap()).unwrap()
+}
+
 #[test]
 fn every_target_gets_logs_and_traces_and_credentials_stay_in_secrets() {
     let objects = objects(&[
@@ -15,17 +21,21 @@ fn every_target_gets_logs_and_traces_and_credentials_stay_in_secrets() {
         r#"collector.opensearch={"url":"https://search.example/$x","authorizationSecret":"key"}"#,
         r#"collector.otlp={"url":"https://otlp.example:4317","protocol":"grpc","caSecret":"ca"}"#,
     ]);
-    let config = of_kind(&objects, "ConfigMap")[0]["data"]["config.yaml"].as_str();
-    let config: Value = serde_json::from_str(config.unwrap()).unwrap();
-    for pipeline in ["logs/export", "traces/export"] {
-        let exporters = &config["service"]["pipelines"][pipeline]["exporters"];
-        assert_eq!(*exporters, json!(["opensearch", "otlp_grpc"]));
+    let config = config(&objects);
+    let pipelines = &config["service"]["pipelines"];
+    for (origin, queue) in [("pods", "pods"), ("otlp", "programs")] {
+        let expected = json!([format!("otlp_http/opensearch_{queue}"), "otlp_grpc"]);
+        assert_eq!(pipelines[format!("traces/{origin}")]["exporters"], expected);
+        let logs = pipelines[format!("logs/{origin}")]["exporters"].as_array();
+        assert!(logs.unwrap().ends_with(expected.as_array().unwrap()));
     }
+    assert!(!config.to_string().contains("elasticsearch"));
     let client = json!({
         "endpoint": "https://search.example/$$x",
         "headers": {"Authorization": "${env:OPENSEARCH_AUTHORIZATION}"},
     });
     assert_eq!(config["exporters"]["opensearch"]["http"], client);
+    assert_eq!(config["exporters"]["opensearch/fallback"]["http"], client);
     let files = ["bay", "orlop-system"].map(|it| format!("/var/log/pods/{it}_*/*/*.log*"));
     assert_eq!(config["receivers"]["filelog"]["include"], json!(files));
 
@@ -46,4 +56,30 @@ fn a_missing_target_and_a_password_in_an_address_are_refused() {
     let url = r#"collector.opensearch.url="https://admin:secret@search.example""#;
     let error = rendered(&[ENABLED, url]).unwrap_err();
     assert!(error.contains("opensearch"), "{error}");
+}
+
+#[test]
+fn the_scheme_of_a_grpc_address_decides_about_tls() {
+    for (url, tls) in [
+        ("http://otlp.example:4317", json!({"insecure": true})),
+        ("https://[2001:db8::1]:443", Value::Null),
+    ] {
+        let target = format!(r#"collector.otlp={{"url":"{url}/","protocol":"grpc"}}"#);
+        let config = config(&objects(&[ENABLED, "crds.enabled=false", &target]));
+        assert_eq!(config["exporters"]["otlp_grpc"]["endpoint"], url);
+        assert_eq!(config["exporters"]["otlp_grpc"]["tls"], tls);
+    }
+}
+
+#[test]
+fn a_grpc_target_that_cannot_work_is_refused() {
+    for (url, authority, cause) in [
+        ("https://otlp.example", "", "needs a port"),
+        ("https://otlp.example:4317/v1/logs", "", "no path"),
+        ("http://otlp.example:4317", "ca", "caSecret needs TLS"),
+    ] {
+        let target = json!({"url": url, "protocol": "grpc", "caSecret": authority});
+        let error = rendered(&[ENABLED, &format!("collector.otlp={target}")]).unwrap_err();
+        assert!(error.contains(cause), "{error}");
+    }
 }

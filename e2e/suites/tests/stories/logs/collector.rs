@@ -13,7 +13,7 @@ use http::{HeaderMap, StatusCode, header::AUTHORIZATION};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, ResourceExt as _};
 use orlop_suites::{
-    OPERATOR_NAMESPACE, TestNamespace, WAIT_MAX, eventually, free_address_at, repository,
+    Cluster, OPERATOR_NAMESPACE, TestNamespace, WAIT_MAX, eventually, free_address_at, repository,
 };
 use serde_json::{Value, json};
 use tokio::process::Child;
@@ -36,25 +36,11 @@ impl<'a> Collector<'a> {
         let privileged = "pod-security.kubernetes.io/enforce=privileged";
         let label = ["label", "--overwrite", "namespace", name, privileged];
         cluster.kubectl(&label).await?;
-        values["enabled"] = true.into();
-        values["namespace"] = name.into();
         values["image"] = env::var("ORLOP_COLLECTOR_IMAGE")?.into();
-        let chart = repository("charts/orlop").display().to_string();
-        let release = format!("orlop-{name}");
-        let template = [
-            "template",
-            &release,
-            &chart,
-            &format!("--namespace={OPERATOR_NAMESPACE}"),
-            "--kube-version=1.36.0",
-            "--show-only=templates/collector.yaml",
-            &format!("--set-json=collector={values}"),
-            &format!("--set=operator.watchNamespaces={{{name}}}"),
-        ];
-        let objects: Vec<Value> = serde_saphyr::from_multiple(&cluster.helm(&template).await?)?;
+        let objects = rendered(cluster, name, values).await?;
         let collector = Self {
             namespace,
-            name: format!("{release}-collector"),
+            name: format!("orlop-{name}-collector"),
         };
         collector.apply(objects).await?;
         collector.is_ready().await?;
@@ -139,6 +125,29 @@ impl<'a> Collector<'a> {
         }
         Ok(false)
     }
+}
+
+/// The objects of a collector in a namespace. `values` are those below `collector`.
+pub(super) async fn rendered(
+    cluster: &Cluster,
+    namespace: &str,
+    mut values: Value,
+) -> Result<Vec<Value>> {
+    values["enabled"] = true.into();
+    values["namespace"] = namespace.into();
+    let chart = repository("charts/orlop").display().to_string();
+    let template = [
+        "template",
+        &format!("orlop-{namespace}"),
+        &chart,
+        &format!("--namespace={OPERATOR_NAMESPACE}"),
+        "--kube-version=1.36.0",
+        "--show-only=templates/collector.yaml",
+        &format!("--set-json=collector={values}"),
+        &format!("--set=operator.watchNamespaces={{{namespace}}}"),
+    ];
+    let text = cluster.helm(&template).await?;
+    Ok(serde_saphyr::from_multiple(&text)?)
 }
 
 /// Another collector, which stores in OpenSearch what it gets by OTLP.
