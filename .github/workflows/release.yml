@@ -68,8 +68,10 @@ jobs:
           dist/orlop-linux-*
         retention-days: 7
 
+  # Only GitHub Enterprise Cloud stores attestations of repositories that are not public.
   attest:
     needs: publish
+    if: ${{ !github.event.repository.private || vars.ATTEST == 'true' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
@@ -93,13 +95,13 @@ jobs:
         subject-digest: ${{ matrix.subject.digest }}
         sbom-path: ${{ matrix.subject.sbom }}
 
-  release:
-    needs: attest
+  attest-programs:
+    needs: publish
+    if: ${{ !github.event.repository.private || vars.ATTEST == 'true' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
       attestations: write
-      contents: write
       id-token: write
     steps:
     - uses: actions/download-artifact@v5
@@ -107,6 +109,17 @@ jobs:
     - uses: actions/attest-build-provenance@v3
       with:
         subject-path: files/orlop-linux-*
+
+  # Images and chart are already published, so a failed attestation must not hold back the rest.
+  release:
+    needs: publish
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    steps:
+    - uses: actions/download-artifact@v5
+      with: {name: files, path: files}
     - run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes files/*
       env:
         GH_REPO: ${{ github.repository }}
