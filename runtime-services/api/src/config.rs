@@ -22,10 +22,10 @@ pub struct Args {
     #[arg(long, default_value = api::CONFIG_PATH)]
     pub config: PathBuf,
     /// Address of the API.
-    #[arg(long, default_value_t = SocketAddr::from(([0, 0, 0, 0], api::PORT)))]
+    #[arg(long, default_value_t = orlop_telemetry::any_address(api::PORT))]
     pub listen: SocketAddr,
     /// Address of the health, readiness and metrics endpoints.
-    #[arg(long, default_value_t = SocketAddr::from(([0, 0, 0, 0], HEALTH_PORT)))]
+    #[arg(long, default_value_t = orlop_telemetry::any_address(HEALTH_PORT))]
     pub listen_health: SocketAddr,
     /// URL of the database: `postgres://user:password@host:port/database`.
     #[arg(long, env = api::DATABASE_URL, hide_env_values = true)]

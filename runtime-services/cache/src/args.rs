@@ -15,11 +15,11 @@ pub(crate) struct Args {
     pub(crate) config: PathBuf,
 
     /// Address on which clients are served
-    #[arg(long, env = "ORLOP_CACHE_ADDRESS", default_value_t = SocketAddr::from(([0, 0, 0, 0], cache::PORT)))]
+    #[arg(long, env = "ORLOP_CACHE_ADDRESS", default_value_t = orlop_telemetry::any_address(cache::PORT))]
     pub(crate) address: SocketAddr,
 
     /// Address on which health and metrics are served
-    #[arg(long, env = "ORLOP_HTTP_ADDRESS", default_value_t = SocketAddr::from(([0, 0, 0, 0], HEALTH_PORT)))]
+    #[arg(long, env = "ORLOP_HTTP_ADDRESS", default_value_t = orlop_telemetry::any_address(HEALTH_PORT))]
     pub(crate) http_address: SocketAddr,
 
     /// Format of the log

@@ -22,7 +22,7 @@ struct Args {
     #[arg(long, default_value = "/tmp/errors.sock")]
     socket: PathBuf,
     /// Address on which the metrics are served
-    #[arg(long, default_value_t = SocketAddr::from(([0, 0, 0, 0], 9090)))]
+    #[arg(long, default_value_t = orlop_telemetry::any_address(9090))]
     http_address: SocketAddr,
 }
 

@@ -22,6 +22,12 @@ new=$PGDATA.new
 # Not on the volume, so that no backup contains the private key.
 tls=/tmp/postgres-tls
 
+# PostgreSQL refuses a user without a name, such as one that the cluster has assigned.
+if ! id -un > /dev/null 2>&1; then
+    echo "assigned:x:$(id -u):$(id -g)::/tmp:/usr/sbin/nologin" > /tmp/passwd
+    export LD_PRELOAD=libnss_wrapper.so NSS_WRAPPER_PASSWD=/tmp/passwd NSS_WRAPPER_GROUP=/etc/group
+fi
+
 # Runs the statements of a file in single-user mode, which opens no port.
 run() {
     postgres --single -D "$1" -c exit_on_error=on postgres < "$2" > /dev/null

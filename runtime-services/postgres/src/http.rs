@@ -1,6 +1,6 @@
 //! HTTP between the agents, the operator and Patroni.
 
-use std::{net::SocketAddr, time::Duration};
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use axum::{
@@ -43,7 +43,7 @@ pub(crate) async fn serve(routes: Router, health: Health, metrics: impl Collecto
         env!("CARGO_PKG_VERSION"),
     );
     registry.register_collector(Box::new(metrics));
-    let address = SocketAddr::from(([0, 0, 0, 0], HEALTH_PORT));
+    let address = orlop_telemetry::any_address(HEALTH_PORT);
     let server = Server::bind(address, health, registry).await?;
     let server = server.with_routes(routes.layer(middleware::from_fn(guard)));
     Ok(server.run(CancellationToken::new()).await?)

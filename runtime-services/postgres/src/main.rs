@@ -4,6 +4,7 @@
 //! and starts both, and does what they leave to an administrator. It needs no operator for that, so
 //! failovers and backups continue while the operator is down.
 
+mod account;
 mod history;
 mod http;
 mod metrics;
@@ -59,12 +60,15 @@ async fn main() -> ExitCode {
     program::run(
         logs::Format::Json,
         "info,tokio_postgres=warn",
-        async |stop| match args {
-            Args::Node => Box::pin(node::run(config()?, stop)).await,
-            Args::Store => store::run(config()?, stop).await,
-            Args::Restore => recovery::report(recovery::restore(&config()?), stop).await,
-            Args::Drill => recovery::report(recovery::drill(&config()?), stop).await,
-            Args::Fetch { .. } => Ok(()),
+        async |stop| {
+            account::prepare()?;
+            match args {
+                Args::Node => Box::pin(node::run(config()?, stop)).await,
+                Args::Store => store::run(config()?, stop).await,
+                Args::Restore => recovery::report(recovery::restore(&config()?), stop).await,
+                Args::Drill => recovery::report(recovery::drill(&config()?), stop).await,
+                Args::Fetch { .. } => Ok(()),
+            }
         },
     )
     .await

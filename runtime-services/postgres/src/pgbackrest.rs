@@ -35,7 +35,11 @@ pub(crate) fn configure(own: Options, data: &Path) -> Result<()> {
         option("log-level-file", "off"),
         option("log-level-stderr", "warn"),
         option("log-timestamp", "n"),
-        option("tls-server-address", "*"),
+        // With `*`, pgBackRest listens on IPv4 only.
+        option(
+            "tls-server-address",
+            &orlop_telemetry::any_address(BACKUP_PORT).ip(),
+        ),
         option("tls-server-port", &BACKUP_PORT),
         option("tls-server-auth", &format!("{COMMON_NAME}={STANZA}")),
     ];

@@ -18,7 +18,7 @@ use tokio::{
     time::sleep,
 };
 
-use crate::pgbackrest;
+use crate::{account, pgbackrest};
 
 /// Pause before a server that has ended is started again.
 const RESTART_PAUSE: Duration = Duration::from_secs(2);
@@ -27,6 +27,7 @@ const RESTART_PAUSE: Duration = Duration::from_secs(2);
 pub(crate) fn command(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new(program);
     command.env("PGBACKREST_CONFIG", pgbackrest::CONFIG_FILE);
+    command.envs(account::variables());
     command.stdin(Stdio::null()).kill_on_drop(true);
     command
 }

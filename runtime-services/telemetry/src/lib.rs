@@ -14,4 +14,4 @@ pub mod shutdown;
 pub mod trace;
 
 pub use health::Health;
-pub use server::{Server, ServerError};
+pub use server::{Server, ServerError, any_address};

@@ -1,6 +1,10 @@
 //! The HTTP server of `/healthz`, `/readyz` and `/metrics`.
 
-use std::{fmt, net::SocketAddr, sync::Arc};
+use std::{
+    fmt,
+    net::{Ipv4Addr, Ipv6Addr, SocketAddr},
+    sync::Arc,
+};
 
 use axum::{
     Router,
@@ -28,6 +32,16 @@ pub enum ServerError {
     },
     #[error("failed to serve")]
     Serve(#[source] std::io::Error),
+}
+
+/// The address at which a server accepts all connections to a port. An IPv6 socket also accepts
+/// IPv4, but some kernels have no IPv6.
+#[must_use]
+pub fn any_address(port: u16) -> SocketAddr {
+    match std::net::UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0)) {
+        Ok(_) => (Ipv6Addr::UNSPECIFIED, port).into(),
+        Err(_) => (Ipv4Addr::UNSPECIFIED, port).into(),
+    }
 }
 
 /// Serves health and metrics:

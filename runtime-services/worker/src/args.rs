@@ -31,7 +31,7 @@ pub struct WorkerArgs {
     pub config: PathBuf,
 
     /// Address on which health, metrics and statistics are served
-    #[arg(long, env = "ORLOP_HTTP_ADDRESS", default_value_t = SocketAddr::from(([0, 0, 0, 0], HEALTH_PORT)))]
+    #[arg(long, env = "ORLOP_HTTP_ADDRESS", default_value_t = orlop_telemetry::any_address(HEALTH_PORT))]
     pub http_address: SocketAddr,
 
     /// Format of the log

@@ -46,7 +46,7 @@ const CALLS_MAX: usize = 64;
 #[derive(clap::Args)]
 pub(crate) struct Args {
     /// Address of the calls, of health and of metrics
-    #[arg(long, default_value_t = SocketAddr::from(([0, 0, 0, 0], AGENT_PORT)))]
+    #[arg(long, default_value_t = orlop_telemetry::any_address(AGENT_PORT))]
     listen: SocketAddr,
     /// Bearer token that each call must have
     #[arg(long, env = TOKEN_VARIABLE, hide_env_values = true)]
