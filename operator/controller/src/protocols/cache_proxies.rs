@@ -3,15 +3,11 @@
 use std::{collections::BTreeSet, net::SocketAddr, time::Duration};
 
 use futures::future::join_all;
-use http::Method;
 use orlop_contract::cache::{Conflict, RECENT_CONFLICTS_METRIC};
 use orlop_plan::{CacheProxiesSource, ReadFailure};
-use tokio::time::timeout;
 
-use crate::{http_client::Connection, pollers::Poll};
-
-/// A proxy answers from memory.
-const DEADLINE: Duration = Duration::from_secs(1);
+use super::pods;
+use crate::pollers::Poll;
 
 impl Poll for CacheProxiesSource {
     const INTERVAL: Duration = Duration::from_secs(5);
@@ -20,27 +16,15 @@ impl Poll for CacheProxiesSource {
 
     /// Proxies without an answer are left out. The state of their pods contains the cause.
     async fn read(&self, _last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
-        let answers = self.0.iter().map(|address| async move {
-            let answer = timeout(DEADLINE, ask(*address)).await.ok()?;
-            answer
-                .inspect_err(
-                    |error| tracing::debug!(%address, %error, "failed to read a proxy's metrics"),
-                )
-                .ok()
-        });
-        Ok(join_all(answers)
-            .await
-            .into_iter()
-            .flatten()
-            .flatten()
-            .collect())
+        let ask =
+            |address: &SocketAddr| pods::read(*address, "/metrics", |body| Ok(conflicts(body)));
+        let answers = join_all(self.0.iter().map(ask)).await;
+        Ok(answers.into_iter().flatten().flatten().collect())
     }
 }
 
-async fn ask(address: SocketAddr) -> Result<BTreeSet<Conflict>, ReadFailure> {
-    let mut connection = Connection::open(&address.ip().to_string(), address.port(), None).await?;
-    let answer = connection.ask(&Method::GET, "/metrics", None).await?;
-    let metrics = String::from_utf8_lossy(&answer.body);
+fn conflicts(metrics: &[u8]) -> BTreeSet<Conflict> {
+    let metrics = String::from_utf8_lossy(metrics);
     let is_recent = |conflict: &Conflict| {
         let line = format!(
             "{RECENT_CONFLICTS_METRIC}{{reason=\"{}\"}} 1",
@@ -48,5 +32,5 @@ async fn ask(address: SocketAddr) -> Result<BTreeSet<Conflict>, ReadFailure> {
         );
         metrics.lines().any(|it| it == line)
     };
-    Ok(Conflict::ALL.into_iter().filter(is_recent).collect())
+    Conflict::ALL.into_iter().filter(is_recent).collect()
 }

@@ -6,6 +6,7 @@
 mod cache_proxies;
 mod checks;
 mod kafka;
+mod pods;
 mod postgres;
 mod rabbitmq;
 mod replicated;

@@ -1,20 +1,17 @@
 //! Reads the statistics of the workers of a pool.
 
-use std::{net::IpAddr, time::Duration};
+use std::time::Duration;
 
 use futures::future::join_all;
-use http::{Method, StatusCode};
 use jiff::Timestamp;
 use orlop_contract::worker::{STATS_PATH, WorkerStats};
 use orlop_plan::{ReadFailure, WorkersSource, worker::WorkerReading};
-use tokio::time::timeout;
 
-use crate::{http_client::Connection, pollers::Poll};
+use super::pods;
+use crate::pollers::Poll;
 
 /// Workers that are read in one poll. A larger pool needs several polls.
 const WORKERS_MAX: usize = 16;
-/// A worker answers from memory.
-const DEADLINE: Duration = Duration::from_secs(1);
 
 impl Poll for WorkersSource {
     const INTERVAL: Duration = Duration::from_secs(2);
@@ -33,14 +30,8 @@ impl Poll for WorkersSource {
 /// of their pods contains the cause.
 async fn read(source: &WorkersSource, turn: u64) -> WorkerReading {
     let answers = due(&source.pods, turn).map(|(pod, address)| async move {
-        match timeout(DEADLINE, ask(*address, source.port)).await {
-            Ok(Ok(statistics)) => Some((pod.clone(), statistics)),
-            Ok(Err(error)) => {
-                tracing::debug!(pod, %error, "failed to read a worker's statistics");
-                None
-            }
-            Err(_) => None,
-        }
+        let statistics = pods::read((*address, source.port).into(), STATS_PATH, statistics).await?;
+        Some((pod.clone(), statistics))
     });
     WorkerReading::answered(join_all(answers).await.into_iter().flatten().collect())
 }
@@ -52,13 +43,8 @@ fn due<T>(pods: &[T], turn: u64) -> impl Iterator<Item = &T> {
     pods.iter().skip(turn * WORKERS_MAX).take(WORKERS_MAX)
 }
 
-async fn ask(address: IpAddr, port: u16) -> Result<WorkerStats, ReadFailure> {
-    let mut connection = Connection::open(&address.to_string(), port, None).await?;
-    let answer = connection.ask(&Method::GET, STATS_PATH, None).await?;
-    if answer.status != StatusCode::OK {
-        return Err(ReadFailure::Failed(format!("status {}", answer.status)));
-    }
-    serde_json::from_slice(&answer.body)
+fn statistics(body: &[u8]) -> Result<WorkerStats, ReadFailure> {
+    serde_json::from_slice(body)
         .map_err(|error| ReadFailure::Failed(format!("no statistics: {error}")))
 }
 
