@@ -3,6 +3,9 @@
 replicas: 1
 
 images:
+  # -- Registry with an optional path: `registry.example/team`. It replaces that of each image below
+  # whose name starts with `orlop-`. No images are published under the default names.
+  registry: ""
   # -- Image of the operator.
   operator: orlop.dev/orlop-operator:0.2.0
   # -- Image of the nginx in front of applications with routes.
@@ -25,7 +28,8 @@ images:
   kafkaRuntime: orlop.dev/orlop-kafka-runtime:0.2.0
   # -- Always, IfNotPresent or Never, for the operator's pod.
   pullPolicy: IfNotPresent
-  # -- Names of Secrets in the release's namespace with credentials for the operator's registry.
+  # -- Names of Secrets with credentials for the registries of these images. Each pod with an image from
+  # there gets those that exist in its namespace.
   pullSecrets: []
 
 operator:
@@ -34,6 +38,9 @@ operator:
   watchNamespaces: []
   # -- DNS domain of the cluster.
   clusterDomain: cluster.local
+  # -- `fixed`: data services run as user 65532. `assigned`: the cluster gives each pod its user.
+  # `auto`: `assigned` on OpenShift. Existing data services keep their user.
+  userIds: auto
   # -- Number of objects that are reconciled at the same time.
   concurrency: 16
   # -- Name of the Lease for the leader election.
@@ -53,6 +60,13 @@ crds:
 rbac:
   # -- Users who may view or edit a namespace may do the same with its applications.
   aggregate: true
+  # -- Let an operator with `watchNamespaces` list nodes, to know their zones. Others always may.
+  listNodes: false
+  admissionPolicy:
+    # -- Refuse writes of the operator that it never needs, which RBAC cannot express.
+    enabled: true
+    # -- Namespaces in which the operator may write nothing, unless `watchNamespaces` names them.
+    protectedNamespaces: [kube-system, kube-public, kube-node-lease]
 
 resources:
   requests:
@@ -123,6 +137,9 @@ collector:
   namespace: ""
   # -- Image of the contrib distribution.
   image: docker.io/otel/opentelemetry-collector-contrib:0.146.1
+  podLabels: {}
+  podAnnotations: {}
+  priorityClassName: ""
   resources:
     requests:
       cpu: 50m

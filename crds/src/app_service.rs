@@ -54,6 +54,10 @@ use crate::{
         "message": "`protocol`, `ports`, `runAsUser`, `volumes`, `initContainers` and `sidecars` must not be set with `api`"
     },
     {
+        "rule": "!has(self.api) || !has(self.expose)",
+        "message": "`expose` must not be set with `api`"
+    },
+    {
         "rule": "has(self.api) || !has(self.classes)",
         "message": "`classes` must not be set without `api`"
     },
@@ -110,6 +114,16 @@ pub struct AppServiceSpec {
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
     )]
     pub uses: Vec<Use>,
+}
+
+impl AppServiceSpec {
+    /// The port of the container that an entry of `expose.ports` names.
+    #[must_use]
+    pub fn port_named(&self, name: &str) -> Option<i32> {
+        let further = self.container.ports.iter().find(|it| it.name == name);
+        let main = self.port.filter(|_| name == "main");
+        further.map(|it| it.port).or(main)
+    }
 }
 
 /// Object that a service connects to: exactly one of `service`, `database`, `cache`, `broker` and

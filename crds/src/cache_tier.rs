@@ -68,7 +68,8 @@ pub struct CacheTierSpec {
 
     /// Whether one zone may contain half of the primaries or more. This cannot be avoided with 1, 2
     /// or 4 shards in three zones, and the loss of such a zone stops the whole cache until the zone
-    /// is back. With `Refuse`, a cache does not start with or change to such a size. Default: `Refuse`.
+    /// is back. With `Refuse`, a cache does not start with or change to such a size.
+    /// Default: `Refuse`, but `Allow` for a cache that is created in fewer than three zones.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub zone_majority: Option<ZoneMajority>,
 

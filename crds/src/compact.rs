@@ -5,12 +5,12 @@
 //! descriptions are a large part of its size.
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
-    CustomResourceDefinition, JSONSchemaProps, JSONSchemaPropsOrArray,
+    CustomResourceDefinition, JSONSchemaProps, JSONSchemaPropsOrArray, JSONSchemaPropsOrBool,
 };
 
 /// Bytes of descriptions below which a repeated field keeps them, because the reference to the other
 /// place would save little.
-const DESCRIPTIONS_BYTES_MIN: usize = 120;
+const DESCRIPTIONS_BYTES_MIN: usize = 90;
 /// The field that users know best. Its types keep their descriptions.
 const FIRST: &str = "services";
 
@@ -63,6 +63,7 @@ fn describe_once(
     let mut fields: Vec<_> = fields(schema).collect();
     fields.sort_by_key(|(name, _)| *name != FIRST);
     for (name, field) in fields {
+        drop_description_of_values(field);
         let (path, mut undescribed) = (format!("{path}.{name}"), field.clone());
         let below = take_descriptions(&mut undescribed);
         let own = field.description.clone().unwrap_or_default();
@@ -96,11 +97,19 @@ fn describe_once(
 fn take_descriptions(schema: &mut JSONSchemaProps) -> String {
     let mut text = String::new();
     for (name, field) in fields(schema) {
+        drop_description_of_values(field);
         text.push_str(name);
         text.push_str(&field.description.take().unwrap_or_default());
         text.push_str(&take_descriptions(field));
     }
     text
+}
+
+/// The description of a map says what its values are.
+fn drop_description_of_values(field: &mut JSONSchemaProps) {
+    if let Some(JSONSchemaPropsOrBool::Schema(values)) = &mut field.additional_properties {
+        values.description = None;
+    }
 }
 
 /// Fields of an object, or of the items of a list.

@@ -182,6 +182,10 @@ pub struct Edge {
     /// through an Ingress or a Gateway. Default: `ClusterIP`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service_type: Option<EdgeServiceType>,
+    /// Whether the Service of the edge has an IPv4 and an IPv6 address. The cluster must have both.
+    /// Default: false, and it has the first family of the cluster.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub dual_stack: bool,
     /// CPU and memory of each replica. Default: requests of 20m CPU and 32Mi memory, and a limit of
     /// 256Mi memory.
     #[serde(default, skip_serializing_if = "Option::is_none")]

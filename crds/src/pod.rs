@@ -4,6 +4,7 @@
 //! descriptions are short, and the entries of a list have none beside that of the list.
 
 mod env;
+mod expose;
 mod extensions;
 mod volume;
 
@@ -12,9 +13,10 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Quantity, release::Release, rules};
+use crate::{Quantity, edge::AnnotationValue, release::Release, rules};
 
 pub use env::{EnvFrom, EnvVar, FieldReference, KeyReference, ResourceField, ResourceReference};
+pub use expose::{Expose, ExposeType, ExposedPort};
 pub use extensions::{FurtherContainer, PodExtensions, SidecarProbes};
 pub use volume::{AccessMode, Claim, FileSource, Mount, Scratch, Volume};
 
@@ -72,6 +74,12 @@ pub struct ServiceTemplate {
     /// Default: the defaults of its settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub release: Option<Release>,
+
+    /// `appProtocol` of the Service's main port. With `tcp`, Istio routes by address and not by the
+    /// header `Host`, which the edge passes on. A change starts no release. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 317), regex(pattern = rules::QUALIFIED_NAME))]
+    pub app_protocol: Option<String>,
 }
 
 /// Settings of a container besides its image.
@@ -104,6 +112,11 @@ pub struct ContainerOptions {
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
     )]
     pub ports: Vec<Port>,
+
+    /// Makes ports reachable from outside the cluster without the edge, for protocols such as SSH.
+    /// A change starts no release. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expose: Option<Expose>,
 
     #[serde(flatten)]
     pub extensions: PodExtensions,
@@ -181,7 +194,7 @@ impl CpuScale {
     }
 }
 
-/// Scheduling of pods and access to their images. All kinds with pods share these settings.
+/// Scheduling and metadata of pods, and access to their images. All kinds with pods share these settings.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PodOptions {
@@ -202,6 +215,21 @@ pub struct PodOptions {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 16, "x-kubernetes-validations" = rules::label_keys()))]
     pub node_selector: BTreeMap<String, NodeLabelValue>,
+
+    /// PriorityClass of the pods. Default: that of the cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
+    pub priority_class_name: Option<String>,
+
+    /// Further labels of all pods. Default: none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("maxProperties" = 16, "x-kubernetes-validations" = rules::keys_of_pods()))]
+    pub pod_labels: BTreeMap<String, NodeLabelValue>,
+
+    /// Further annotations of all pods. Default: none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("maxProperties" = 16, "x-kubernetes-validations" = rules::keys_of_pods()))]
+    pub pod_annotations: BTreeMap<String, AnnotationValue>,
 }
 
 /// Reference to an object in the same namespace.

@@ -10,7 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize, de};
 #[serde(transparent)]
 pub struct Quantity(String);
 
-pub(crate) const PATTERN: &str = "^[0-9]+(\\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$";
+pub(crate) const PATTERN: &str = "^[0-9]+(\\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$";
 
 impl Quantity {
     #[must_use]

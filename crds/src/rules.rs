@@ -120,6 +120,15 @@ pub(crate) fn label_keys() -> Value {
     }])
 }
 
+/// CEL rule for the keys of a pod's labels and annotations. Selectors depend on those of Orlop.
+pub(crate) fn keys_of_pods() -> Value {
+    let own = "^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$";
+    json!([{
+        "rule": LABEL_KEYS.replacen("key.matches(", &format!("!key.matches('{own}') && key.matches("), 1),
+        "message": "must only have label keys that Orlop does not set itself",
+    }])
+}
+
 /// CEL rule for names of components.
 pub(crate) fn not_the_edge() -> Value {
     json!([{

@@ -324,7 +324,7 @@ spec:
                         description: "Maximum size of a body, from 1Ki to 8Mi. Default: 256Ki."
                         maxLength: 20
                         minimum: 0.0
-                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                         x-kubernetes-int-or-string: true
                         x-kubernetes-validations:
                         - message: must be at least 1Ki and at most 8Mi
@@ -831,10 +831,9 @@ spec:
                                 type: array
                                 x-kubernetes-list-type: set
                               setFrom:
-                                description: "Source of its value in a new object. Default: the body of the request."
+                                description: See `appservices.spec.api.types.fields.setFrom`.
                                 properties:
                                   claim:
-                                    description: Claim of the caller's token, such as `sub`.
                                     maxLength: 200
                                     minLength: 1
                                     pattern: ^[!-~]+$
@@ -880,6 +879,15 @@ spec:
                 - database
                 - types
                 type: object
+              appProtocol:
+                description: |-
+                  `appProtocol` of the Service's main port. With `tcp`, Istio routes by address and not by the
+                  header `Host`, which the edge passes on. A change starts no release. Default: none.
+                maxLength: 317
+                minLength: 1
+                pattern: >-
+                  ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                type: string
               args:
                 description: "Arguments of the command. Default: those of the image, or none if `command` is set."
                 items:
@@ -1011,7 +1019,7 @@ spec:
                           description: "Unit; the value is rounded up. Default: 1."
                           maxLength: 20
                           minimum: 0.0
-                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                           x-kubernetes-int-or-string: true
                         resource:
                           description: Without such a limit, the value is the node's amount.
@@ -1107,6 +1115,63 @@ spec:
                 maxItems: 16
                 type: array
                 x-kubernetes-list-type: atomic
+              expose:
+                description: |-
+                  Makes ports reachable from outside the cluster without the edge, for protocols such as SSH.
+                  A change starts no release. Default: none.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      maxLength: 1024
+                      type: string
+                    description: "Annotations of the Service, for example for a load balancer. Default: none."
+                    maxProperties: 16
+                    type: object
+                    x-kubernetes-validations:
+                    - message: "must only have label keys: up to 63 letters, digits, '-', '_' and '.', with an optional DNS name and '/' before them"
+                      rule: >-
+                        self.all(key, key.size() <= 317 &&
+                        key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                  ports:
+                    description: TCP ports of the Service.
+                    items:
+                      properties:
+                        name:
+                          description: Name of an entry of the service's `ports`, or `main` for its `port`.
+                          maxLength: 15
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        nodePort:
+                          description: "Port on each node of the cluster. Default: Kubernetes chooses one."
+                          format: int32
+                          maximum: 65535.0
+                          minimum: 1.0
+                          type: integer
+                        port:
+                          description: "Port of the load balancer. Default: that of the container."
+                          format: int32
+                          maximum: 65535.0
+                          minimum: 1.0
+                          type: integer
+                      required:
+                      - name
+                      type: object
+                    maxItems: 9
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  type:
+                    description: "Type of the Service `<name>-exposed`. Default: `LoadBalancer`."
+                    enum:
+                    - LoadBalancer
+                    - NodePort
+                    type: string
+                required:
+                - ports
+                type: object
               image:
                 description: Container image. Exactly one of `image` and `api` must be set.
                 maxLength: 512
@@ -1192,7 +1257,7 @@ spec:
                               divisor:
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                               resource:
                                 enum:
@@ -1283,13 +1348,13 @@ spec:
                               description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
@@ -1299,13 +1364,13 @@ spec:
                               description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                       type: object
@@ -1325,7 +1390,6 @@ spec:
                 x-kubernetes-list-type: map
               nodeSelector:
                 additionalProperties:
-                  description: Label value.
                   maxLength: 63
                   pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                   type: string
@@ -1336,6 +1400,33 @@ spec:
                 - message: "must only have label keys: up to 63 letters, digits, '-', '_' and '.', with an optional DNS name and '/' before them"
                   rule: >-
                     self.all(key, key.size() <= 317 &&
+                    key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              podAnnotations:
+                additionalProperties:
+                  maxLength: 1024
+                  type: string
+                description: "Further annotations of all pods. Default: none."
+                maxProperties: 16
+                type: object
+                x-kubernetes-validations:
+                - message: must only have label keys that Orlop does not set itself
+                  rule: >-
+                    self.all(key, key.size() <= 317 &&
+                    !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                    key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              podLabels:
+                additionalProperties:
+                  maxLength: 63
+                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                  type: string
+                description: "Further labels of all pods. Default: none."
+                maxProperties: 16
+                type: object
+                x-kubernetes-validations:
+                - message: must only have label keys that Orlop does not set itself
+                  rule: >-
+                    self.all(key, key.size() <= 317 &&
+                    !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
                     key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
               port:
                 description: >-
@@ -1370,6 +1461,12 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              priorityClassName:
+                description: "PriorityClass of the pods. Default: that of the cluster."
+                maxLength: 253
+                minLength: 1
+                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                type: string
               probes:
                 description: "Probes of the container. Default: the defaults of its settings."
                 properties:
@@ -1789,9 +1886,7 @@ spec:
                         maxItems: 256
                         type: array
                       command:
-                        description: |-
-                          Command of the container. It succeeds with exit code 0. Default: the entry point of the
-                          image.
+                        description: See `appservices.spec.release.checks.job.command`.
                         items:
                           maxLength: 4096
                           type: string
@@ -1918,12 +2013,12 @@ spec:
                       cpu:
                         maxLength: 20
                         minimum: 0.0
-                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                         x-kubernetes-int-or-string: true
                       memory:
                         maxLength: 20
                         minimum: 0.0
-                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                         x-kubernetes-int-or-string: true
                     type: object
                   requests:
@@ -1931,12 +2026,12 @@ spec:
                       cpu:
                         maxLength: 20
                         minimum: 0.0
-                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                         x-kubernetes-int-or-string: true
                       memory:
                         maxLength: 20
                         minimum: 0.0
-                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                         x-kubernetes-int-or-string: true
                     type: object
                 type: object
@@ -2051,7 +2146,7 @@ spec:
                               divisor:
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                               resource:
                                 enum:
@@ -2102,17 +2197,15 @@ spec:
                       pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                       type: string
                     mounts:
-                      description: "Volumes in this container. Default: none."
+                      description: See `appservices.spec.initContainers.mounts`.
                       items:
                         properties:
                           path:
-                            description: Absolute path in the container.
                             maxLength: 256
                             minLength: 1
                             pattern: ^/[-a-zA-Z0-9._~/]*$
                             type: string
                           volume:
-                            description: Name of a volume in `volumes`.
                             maxLength: 20
                             minLength: 1
                             pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -2352,12 +2445,12 @@ spec:
                             cpu:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
@@ -2365,12 +2458,12 @@ spec:
                             cpu:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                       type: object
@@ -2564,7 +2657,7 @@ spec:
                           description: Size of the volume. It can grow if the storage class allows it.
                           maxLength: 20
                           minimum: 0.0
-                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                           - message: must be at least 1Mi and at most 64Ti
@@ -2637,7 +2730,7 @@ spec:
                           description: "Maximum size. A pod that exceeds it is replaced. Default: no limit."
                           maxLength: 20
                           minimum: 0.0
-                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                           x-kubernetes-int-or-string: true
                       type: object
                     secret:
@@ -2684,6 +2777,8 @@ spec:
               rule: "!has(self.api) || !(has(self.command) || has(self.args) || has(self.probes) || has(self.uses))"
             - message: "`protocol`, `ports`, `runAsUser`, `volumes`, `initContainers` and `sidecars` must not be set with `api`"
               rule: "!has(self.api) || !(has(self.protocol) || has(self.ports) || has(self.runAsUser) || has(self.volumes) || has(self.initContainers) || has(self.sidecars))"
+            - message: "`expose` must not be set with `api`"
+              rule: "!has(self.api) || !has(self.expose)"
             - message: "`classes` must not be set without `api`"
               rule: has(self.api) || !has(self.classes)
             - message: "`cdn` must not be set without `api`"

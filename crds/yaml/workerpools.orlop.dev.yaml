@@ -128,7 +128,7 @@ spec:
                           description: "Unit; the value is rounded up. Default: 1."
                           maxLength: 20
                           minimum: 0.0
-                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                           x-kubernetes-int-or-string: true
                         resource:
                           description: Without such a limit, the value is the node's amount.
@@ -348,7 +348,7 @@ spec:
                               divisor:
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                               resource:
                                 enum:
@@ -439,13 +439,13 @@ spec:
                               description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
@@ -455,13 +455,13 @@ spec:
                               description: "Cores, such as `500m`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               description: "Bytes, such as `128Mi`. Default: unset."
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                       type: object
@@ -481,7 +481,6 @@ spec:
                 x-kubernetes-list-type: map
               nodeSelector:
                 additionalProperties:
-                  description: Label value.
                   maxLength: 63
                   pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                   type: string
@@ -493,6 +492,33 @@ spec:
                   rule: >-
                     self.all(key, key.size() <= 317 &&
                     key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              podAnnotations:
+                additionalProperties:
+                  maxLength: 1024
+                  type: string
+                description: "Further annotations of all pods. Default: none."
+                maxProperties: 16
+                type: object
+                x-kubernetes-validations:
+                - message: must only have label keys that Orlop does not set itself
+                  rule: >-
+                    self.all(key, key.size() <= 317 &&
+                    !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                    key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              podLabels:
+                additionalProperties:
+                  maxLength: 63
+                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                  type: string
+                description: "Further labels of all pods. Default: none."
+                maxProperties: 16
+                type: object
+                x-kubernetes-validations:
+                - message: must only have label keys that Orlop does not set itself
+                  rule: >-
+                    self.all(key, key.size() <= 317 &&
+                    !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                    key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
               prefetch:
                 description: |-
                   Number of unfinished jobs that each worker takes from the queue, at least `concurrency`. A
@@ -502,6 +528,12 @@ spec:
                 maximum: 1024.0
                 minimum: 1.0
                 type: integer
+              priorityClassName:
+                description: "PriorityClass of the pods. Default: that of the cluster."
+                maxLength: 253
+                minLength: 1
+                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                type: string
               probes:
                 description: "Probes of your own consumer. Default: none, and it is ready when it has run for 5 seconds."
                 properties:
@@ -784,12 +816,12 @@ spec:
                       cpu:
                         maxLength: 20
                         minimum: 0.0
-                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                         x-kubernetes-int-or-string: true
                       memory:
                         maxLength: 20
                         minimum: 0.0
-                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                         x-kubernetes-int-or-string: true
                     type: object
                   requests:
@@ -797,12 +829,12 @@ spec:
                       cpu:
                         maxLength: 20
                         minimum: 0.0
-                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                         x-kubernetes-int-or-string: true
                       memory:
                         maxLength: 20
                         minimum: 0.0
-                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                         x-kubernetes-int-or-string: true
                     type: object
                 type: object
@@ -927,7 +959,7 @@ spec:
                               divisor:
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                               resource:
                                 enum:
@@ -978,17 +1010,15 @@ spec:
                       pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                       type: string
                     mounts:
-                      description: "Volumes in this container. Default: none."
+                      description: See `workerpools.spec.initContainers.mounts`.
                       items:
                         properties:
                           path:
-                            description: Absolute path in the container.
                             maxLength: 256
                             minLength: 1
                             pattern: ^/[-a-zA-Z0-9._~/]*$
                             type: string
                           volume:
-                            description: Name of a volume in `volumes`.
                             maxLength: 20
                             minLength: 1
                             pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -1214,12 +1244,12 @@ spec:
                             cpu:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
@@ -1227,12 +1257,12 @@ spec:
                             cpu:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                       type: object
@@ -1478,7 +1508,7 @@ spec:
                           description: Size of the volume. It can grow if the storage class allows it.
                           maxLength: 20
                           minimum: 0.0
-                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                           - message: must be at least 1Mi and at most 64Ti
@@ -1551,7 +1581,7 @@ spec:
                           description: "Maximum size. A pod that exceeds it is replaced. Default: no limit."
                           maxLength: 20
                           minimum: 0.0
-                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                           x-kubernetes-int-or-string: true
                       type: object
                     secret:

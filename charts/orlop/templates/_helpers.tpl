@@ -36,3 +36,20 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
+
+{{/* The image with the name `name` in the values `images`, from their registry. */}}
+{{- define "orlop.image" -}}
+{{- $image := get .images .name -}}
+{{- if and .images.registry (hasPrefix "orlop-" (base $image)) -}}
+{{- $image = printf "%s/%s" (trimSuffix "/" .images.registry) (base $image) -}}
+{{- end -}}
+{{- $image | quote -}}
+{{- end -}}
+
+{{/* Not empty if the cluster gives each pod its user. */}}
+{{- define "orlop.assignsUsers" -}}
+{{- $ids := .Values.operator.userIds | default "auto" -}}
+{{- if or (eq $ids "assigned") (and (eq $ids "auto") (.Capabilities.APIVersions.Has "security.openshift.io/v1")) -}}
+true
+{{- end -}}
+{{- end -}}

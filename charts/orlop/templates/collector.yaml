@@ -52,10 +52,16 @@ spec:
     matchLabels: {{- toYaml $selector | nindent 6 }}
   template:
     metadata:
-      labels: {{- toYaml $labels | nindent 8 }}
+      labels: {{- toYaml (merge dict $labels (.podLabels | default dict)) | nindent 8 }}
       annotations:
         orlop.dev/config: {{ sha256sum $config | quote }}
+        {{- with .podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
     spec:
+      {{- with .priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
       serviceAccountName: {{ $name }}
       enableServiceLinks: false
       nodeSelector: {kubernetes.io/os: linux}

@@ -1,6 +1,11 @@
 {{- if .Values.crds.enabled }}
 {{- range $path, $_ := .Files.Glob "files/crds/*.yaml" }}
 {{- $crd := $.Files.Get $path | fromYaml }}
+{{- /* Kubernetes 1.33 ignores the maxLength of a quantity, and refuses each rule about one as too expensive. */}}
+{{- if semverCompare "<1.34.0-0" $.Capabilities.KubeVersion.Version }}
+{{- $rule := `\{"message":"[^"]*","rule":"[^"]*quantity\(string\([^"]*"\}` }}
+{{- $crd = regexReplaceAll (printf `,"x-kubernetes-validations":\[(%s,?)+\]` $rule) (toJson $crd) "" | fromJson }}
+{{- end }}
 {{- $labels := include "orlop.labels" $ | fromYaml }}
 {{- $_ := set $crd.metadata "labels" (merge $labels ($crd.metadata.labels | default dict)) }}
 {{- if $.Values.crds.keep }}

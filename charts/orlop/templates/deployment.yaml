@@ -39,16 +39,17 @@ spec:
       {{- end }}
       securityContext:
         runAsNonRoot: true
+        {{- if not (include "orlop.assignsUsers" .) }}
         runAsUser: 65532
         runAsGroup: 65532
+        {{- end }}
         seccompProfile:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: {{ .Values.images.operator }}
+        image: {{ include "orlop.image" (dict "images" .Values.images "name" "operator") }}
         imagePullPolicy: {{ .Values.images.pullPolicy }}
         args:
-        - --http-address=0.0.0.0:8080
         - --lease-name={{ .Values.operator.leaseName }}
         - --concurrency={{ .Values.operator.concurrency }}
         - --cluster-domain={{ .Values.operator.clusterDomain }}
@@ -60,7 +61,15 @@ spec:
         env:
         {{- range $name := list "edge" "postgres" "rabbitmq" "valkey" "worker" "api" "cache" "kafka" "kafkaRuntime" }}
         - name: ORLOP_{{ snakecase $name | upper }}_IMAGE
-          value: {{ get $.Values.images $name }}
+          value: {{ include "orlop.image" (dict "images" $.Values.images "name" $name) }}
+        {{- end }}
+        {{- with .Values.images.pullSecrets }}
+        - name: ORLOP_IMAGE_PULL_SECRETS
+          value: {{ join "," . | quote }}
+        {{- end }}
+        {{- if include "orlop.assignsUsers" . }}
+        - name: ORLOP_ASSIGNED_USERS
+          value: "true"
         {{- end }}
         - name: ORLOP_COMPONENT
           value: orlop-operator
@@ -68,6 +77,10 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.name
+        - name: POD_IP
+          valueFrom:
+            fieldRef:
+              fieldPath: status.podIP
         - name: POD_NAMESPACE
           valueFrom:
             fieldRef:

@@ -18,12 +18,20 @@ spec:
       protocol: UDP
     - port: 53
       protocol: TCP
+    # Policies apply to the port of the pod. That of OpenShift's DNS servers is 5353.
+    - port: 5353
+      protocol: UDP
+    - port: 5353
+      protocol: TCP
   # The operator reads the state of brokers, caches and workers, and tests the services of releases.
+  # EKS allows a cluster IP only if this selector matches the selector of the Service, so it names a
+  # label that all of them have.
   - to:
     - namespaceSelector: {}
       podSelector:
-        matchLabels:
-          app.kubernetes.io/managed-by: orlop
+        matchExpressions:
+        - key: orlop.dev/owner-kind
+          operator: Exists
   - ports:
     {{- range .Values.networkPolicy.apiServerPorts }}
     - port: {{ . }}

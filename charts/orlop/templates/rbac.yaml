@@ -121,6 +121,34 @@ subjects:
   name: {{ include "orlop.serviceAccount" . }}
   namespace: {{ .Release.Namespace }}
 {{- end }}
+{{- if or .Values.rbac.listNodes (not .Values.operator.watchNamespaces) }}
+---
+# The labels of the nodes show whether the cluster has zones. Before Kubernetes 1.35 they are also the
+# only source of the zone of a pod.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ include "orlop.operator" . }}-nodes
+  labels: {{- include "orlop.labels" . | nindent 4 }}
+rules:
+- apiGroups: [""]
+  resources: [nodes]
+  verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ include "orlop.operator" . }}-nodes
+  labels: {{- include "orlop.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ include "orlop.operator" . }}-nodes
+subjects:
+- kind: ServiceAccount
+  name: {{ include "orlop.serviceAccount" . }}
+  namespace: {{ .Release.Namespace }}
+{{- end }}
 ---
 # Lease for the leader election. Kubernetes cannot limit `create` to a name.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,16 +1,16 @@
 //! Arguments of the operator.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use orlop_plan::Images;
-use orlop_telemetry::logs;
+use orlop_telemetry::{any_address, logs};
 
 /// The operator of Orlop.
 #[derive(Clone, Debug, clap::Parser)]
 #[command(name = "orlop-operator", version)]
 pub struct Args {
     /// Address of /healthz, /readyz and /metrics
-    #[arg(long, env = "ORLOP_HTTP_ADDRESS", default_value = "0.0.0.0:8080")]
+    #[arg(long, env = "ORLOP_HTTP_ADDRESS", default_value_t = any_address(8080))]
     pub http_address: SocketAddr,
 
     /// Namespace of the lease [default: the namespace of the kubeconfig or service account]
@@ -40,6 +40,18 @@ pub struct Args {
     /// DNS suffix of the cluster
     #[arg(long, default_value = "cluster.local")]
     pub cluster_domain: String,
+
+    /// Address of this pod. With an IPv6 address, the edge and RabbitMQ use IPv6 [default: IPv4]
+    #[arg(long, env = "POD_IP")]
+    pub pod_ip: Option<IpAddr>,
+
+    /// Set no user and no group for pods, because the cluster assigns them, as OpenShift does
+    #[arg(long, env = "ORLOP_ASSIGNED_USERS")]
+    pub assigned_users: bool,
+
+    /// Secret for the registries of the default images. Pods get it if their namespace has it. Can be repeated
+    #[arg(long, env = "ORLOP_IMAGE_PULL_SECRETS", value_delimiter = ',')]
+    pub image_pull_secret: Vec<String>,
 
     #[command(flatten)]
     pub images: ImageArgs,

@@ -25,6 +25,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
 use crate::{
+    cluster::ClusterReader,
     error_chain::ErrorChain,
     expectation::Expectation,
     informers::{Informers, Queues},
@@ -52,6 +53,7 @@ pub(crate) struct Context {
     pub(crate) queues: Arc<Queues>,
     pub(crate) pollers: Arc<Pollers>,
     pub(crate) settings: Settings,
+    pub(crate) cluster: Arc<ClusterReader>,
     pub(crate) metrics: Metrics,
     /// Name of the operator's pod.
     pub(crate) identity: String,
@@ -71,6 +73,7 @@ impl Context {
             pollers: Arc::new(Pollers::new(&queues)),
             queues,
             settings,
+            cluster: Arc::default(),
             metrics,
             identity,
         }

@@ -12,6 +12,7 @@ mod apply;
 mod args;
 mod certificate;
 mod client;
+mod cluster;
 mod controller;
 mod error_chain;
 mod events;

@@ -31,8 +31,8 @@ const PODS_PER_PAGE: u32 = 250;
 /// Reads the state for one pass.
 ///
 /// The informers have most of it, and the pollers have the state of data services. Only events,
-/// Secrets, PersistentVolumeClaims, the ConfigMaps of users and the pods of other owners are read from
-/// the API server.
+/// Secrets, PersistentVolumeClaims, the ConfigMaps of users, the pods of other owners and nodes are
+/// read from the API server.
 ///
 /// # Errors
 /// An object that cannot be read. Without a Secret the plan would create new credentials.
@@ -70,6 +70,7 @@ pub(crate) async fn observe<K: Primary>(
         entropy: Entropy::new(rand::random()),
         ..Observed::of_owner(children, &owner)
     };
+    observed.cluster = context.cluster.read(&observed).await?;
     for ObjectName { kind, name } in references {
         if let Some(object) = informers.get(kind, &ObjectKey::new(namespace, &name)) {
             observed.add(object, &owner);

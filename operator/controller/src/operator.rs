@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
 use kube::Config;
-use orlop_plan::Settings;
+use orlop_plan::{Cluster, Settings};
 use orlop_telemetry::{Health, Server, build, process};
 use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
     Args, client,
+    cluster::ClusterReader,
     controller::{Context, Controller, HEARTBEAT_TIMEOUT},
     gauges::{Gauges, PoolGauges},
     informers::Watches,
@@ -47,6 +48,9 @@ impl Operator {
             concurrency,
             watch_namespace,
             cluster_domain,
+            pod_ip,
+            assigned_users,
+            image_pull_secret,
             images,
             log_format: _,
             log_filter: _,
@@ -59,7 +63,17 @@ impl Operator {
             cluster_domain,
             images: images.into(),
         };
-        let context = Context::new(client.clone(), settings, metrics, identity.clone());
+        let cluster = Cluster {
+            nodes: None,
+            is_ipv6: pod_ip.is_some_and(|address| address.is_ipv6()),
+            assigns_users: assigned_users,
+            registries: settings.images.registries(),
+            pull_secrets: image_pull_secret,
+        };
+        let context = Context {
+            cluster: Arc::new(ClusterReader::new(cluster, client.clone())),
+            ..Context::new(client.clone(), settings, metrics, identity.clone())
+        };
         let health = Health::default();
         let statistics = Statistics::new();
         let registry = registry(&context, &statistics);

@@ -25,9 +25,9 @@ mod release;
 
 pub use self::{
     engine::{
-        Adoption, Answer, Certificate, ConditionUpdate, Entropy, Failure, Invalid, Notice,
-        NoticeLevel, Observed, Password, Plan, ProbeFailure, ProbeKill, ReadFailure, Readiness,
-        Reconcile, Reconciler, Refusal, Report, Snapshot, Source, Write, Writes,
+        Adoption, Answer, Certificate, Cluster, ConditionUpdate, Entropy, Extent, Failure, Invalid,
+        Nodes, Notice, NoticeLevel, Observed, Password, Plan, ProbeFailure, ProbeKill, ReadFailure,
+        Readiness, Reconcile, Reconciler, Refusal, Report, Snapshot, Source, Write, Writes,
         adds_owner_reference, admitted_changes, diff::fingerprint,
     },
     kinds::{
@@ -82,6 +82,35 @@ pub struct Images {
 }
 
 impl Images {
+    /// Registries of the images, with their paths.
+    #[must_use]
+    pub fn registries(&self) -> std::collections::BTreeSet<String> {
+        let Self {
+            edge,
+            postgres,
+            rabbitmq,
+            valkey,
+            worker,
+            api,
+            cache,
+            kafka,
+            kafka_runtime,
+        } = self;
+        let all = [
+            edge,
+            postgres,
+            rabbitmq,
+            valkey,
+            worker,
+            api,
+            cache,
+            kafka,
+            kafka_runtime,
+        ];
+        let registry = |image: &String| Some(image.rsplit_once('/')?.0.to_owned());
+        all.into_iter().filter_map(registry).collect()
+    }
+
     /// Orlop's own images of one version: `REGISTRY/orlop-edge:VERSION` and so on.
     #[must_use]
     pub fn of(registry: &str, version: &str) -> Self {

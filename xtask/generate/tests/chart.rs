@@ -194,6 +194,65 @@ fn the_operators_pod_is_restricted() {
 }
 
 #[test]
+fn one_value_names_the_registry_of_all_default_images() {
+    let images = r#"images={"registry":"registry.example:5000/team/","valkey":"valkey/valkey:9"}"#;
+    let objects = objects(&[images]);
+    let container =
+        &of_kind(&objects, "Deployment")[0]["spec"]["template"]["spec"]["containers"][0];
+    let variables = container["env"].as_array().unwrap().iter();
+    let defaults = variables.filter(|it| it["name"].as_str().unwrap().ends_with("_IMAGE"));
+    let images = defaults.map(|it| &it["value"]).chain([&container["image"]]);
+    let (own, others): (Vec<_>, Vec<_>) = images
+        .map(|image| image.as_str().unwrap())
+        .partition(|image| image.starts_with("registry.example:5000/team/orlop-"));
+    assert_eq!((own.len(), others), (9, vec!["valkey/valkey:9"]));
+}
+
+#[test]
+fn users_are_assigned_on_openshift_unless_the_values_say_otherwise() {
+    let openshift = "--api-versions=security.openshift.io/v1";
+    for (arguments, is_assigned) in [
+        (&[][..], false),
+        (&[openshift], true),
+        (&[openshift, "--set=operator.userIds=fixed"], false),
+        (&["--set=operator.userIds=assigned"], true),
+    ] {
+        let command = [
+            "template",
+            "--kube-version=1.33.0",
+            "--set=crds.enabled=false",
+            "orlop",
+        ];
+        let text = helm(&command, arguments).unwrap();
+        assert_eq!(
+            text.contains("ORLOP_ASSIGNED_USERS"),
+            is_assigned,
+            "{arguments:?}"
+        );
+        assert_eq!(text.contains("runAsUser"), !is_assigned, "{arguments:?}");
+    }
+}
+
+#[test]
+fn only_kubernetes_1_33_gets_definitions_without_the_rules_about_quantities() {
+    let definitions = |version: &str| {
+        let only = "--show-only=templates/crds.yaml";
+        let text = helm(&["template", "orlop"], &[only, "--kube-version", version]).unwrap();
+        let documents: Vec<Value> = serde_saphyr::from_multiple(&text).unwrap();
+        Value::from(documents).to_string()
+    };
+    let (old, new) = (definitions("v1.33.4-eks-1234"), definitions("1.34.0"));
+    assert!(new.contains("quantity(") && !old.contains("quantity("));
+    for part in ["self.all(", r#""maximum":"#, "has(self.image)"] {
+        assert_eq!(
+            old.matches(part).count(),
+            new.matches(part).count(),
+            "{part}"
+        );
+    }
+}
+
+#[test]
 fn a_disruption_budget_exists_only_for_several_replicas() {
     assert_eq!(of_kind(&objects(&[]), "PodDisruptionBudget").len(), 0);
     assert_eq!(

@@ -47,6 +47,13 @@ spec:
                     API of the application. Its database, its cache and the brokers of its events
                     are components.
                   properties:
+                    appProtocol:
+                      description: See `appplatforms.spec.services.appProtocol`.
+                      maxLength: 317
+                      minLength: 1
+                      pattern: >-
+                        ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                      type: string
                     auth:
                       description: "Tokens that identify callers for the access rules. Default: every caller is `anonymous`."
                       properties:
@@ -231,7 +238,7 @@ spec:
                               divisor:
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                               resource:
                                 enum:
@@ -467,7 +474,7 @@ spec:
                           description: "Maximum size of a body, from 1Ki to 8Mi. Default: 256Ki."
                           maxLength: 20
                           minimum: 0.0
-                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                           - message: must be at least 1Ki and at most 8Mi
@@ -580,9 +587,7 @@ spec:
                           type: string
                       type: object
                     name:
-                      description: |-
-                        Name of the component, unique in the application. Its AppService has the name
-                        `<application>-<name>`.
+                      description: See `appplatforms.spec.services.name`.
                       maxLength: 20
                       minLength: 1
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -592,7 +597,6 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
@@ -604,6 +608,39 @@ spec:
                         rule: >-
                           self.all(key, key.size() <= 317 &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podAnnotations:
+                      additionalProperties:
+                        maxLength: 1024
+                        type: string
+                      description: "Further annotations of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podLabels:
+                      additionalProperties:
+                        maxLength: 63
+                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                        type: string
+                      description: "Further labels of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    priorityClassName:
+                      description: "PriorityClass of the pods. Default: that of the cluster."
+                      maxLength: 253
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      type: string
                     release:
                       description: See `appplatforms.spec.services.release`.
                       properties:
@@ -855,12 +892,12 @@ spec:
                             cpu:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
@@ -868,12 +905,12 @@ spec:
                             cpu:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                       type: object
@@ -982,7 +1019,7 @@ spec:
                           maxBodySize:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                             x-kubernetes-validations:
                             - message: must be at least 1Ki and at most 1Ti
@@ -1512,10 +1549,9 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: set
                                 setFrom:
-                                  description: "Source of its value in a new object. Default: the body of the request."
+                                  description: See `appplatforms.spec.apis.types.fields.setFrom`.
                                   properties:
                                     claim:
-                                      description: Claim of the caller's token, such as `sub`.
                                       maxLength: 200
                                       minLength: 1
                                       pattern: ^[!-~]+$
@@ -1638,12 +1674,12 @@ spec:
                                 cpu:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
@@ -1651,12 +1687,12 @@ spec:
                                 cpu:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                           type: object
@@ -1668,7 +1704,7 @@ spec:
                         storage:
                           maxLength: 20
                           minimum: 0.0
-                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                           - message: must be at least 512Mi and at most 16Ti
@@ -1760,7 +1796,6 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
@@ -1772,6 +1807,39 @@ spec:
                         rule: >-
                           self.all(key, key.size() <= 317 &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podAnnotations:
+                      additionalProperties:
+                        maxLength: 1024
+                        type: string
+                      description: "Further annotations of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podLabels:
+                      additionalProperties:
+                        maxLength: 63
+                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                        type: string
+                      description: "Further labels of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    priorityClassName:
+                      description: "PriorityClass of the pods. Default: that of the cluster."
+                      maxLength: 253
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      type: string
                     rabbitmq:
                       description: See `brokertiers.spec.rabbitmq`.
                       properties:
@@ -1849,12 +1917,12 @@ spec:
                                 cpu:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
@@ -1862,12 +1930,12 @@ spec:
                                 cpu:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                           type: object
@@ -1879,7 +1947,7 @@ spec:
                         storage:
                           maxLength: 20
                           minimum: 0.0
-                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                           - message: must be at least 256Mi and at most 16Ti
@@ -2050,7 +2118,6 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
@@ -2062,6 +2129,39 @@ spec:
                         rule: >-
                           self.all(key, key.size() <= 317 &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podAnnotations:
+                      additionalProperties:
+                        maxLength: 1024
+                        type: string
+                      description: "Further annotations of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podLabels:
+                      additionalProperties:
+                        maxLength: 63
+                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                        type: string
+                      description: "Further labels of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    priorityClassName:
+                      description: "PriorityClass of the pods. Default: that of the cluster."
+                      maxLength: 253
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      type: string
                     proxy:
                       description: See `cachetiers.spec.proxy`.
                       properties:
@@ -2080,7 +2180,7 @@ spec:
                         memory:
                           maxLength: 20
                           minimum: 0.0
-                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                           - message: must be at least 1Mi and at most 16Gi
@@ -2099,12 +2199,12 @@ spec:
                                 cpu:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
@@ -2112,12 +2212,12 @@ spec:
                                 cpu:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                           type: object
@@ -2213,7 +2313,7 @@ spec:
                         memory:
                           maxLength: 20
                           minimum: 0.0
-                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                           - message: must be at least 16Mi and at most 256Gi
@@ -2237,12 +2337,12 @@ spec:
                                 cpu:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
@@ -2250,12 +2350,12 @@ spec:
                                 cpu:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                           type: object
@@ -2272,7 +2372,7 @@ spec:
                         storage:
                           maxLength: 20
                           minimum: 0.0
-                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                           - message: must be at least 64Mi and at most 16Ti
@@ -2336,12 +2436,12 @@ spec:
                                 cpu:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
@@ -2349,12 +2449,12 @@ spec:
                                 cpu:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                           type: object
@@ -2428,7 +2528,7 @@ spec:
                                 storage:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                                   x-kubernetes-validations:
                                   - message: must be at least 256Mi and at most 64Ti
@@ -2494,7 +2594,6 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
@@ -2505,6 +2604,33 @@ spec:
                       - message: "must only have label keys: up to 63 letters, digits, '-', '_' and '.', with an optional DNS name and '/' before them"
                         rule: >-
                           self.all(key, key.size() <= 317 &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podAnnotations:
+                      additionalProperties:
+                        maxLength: 1024
+                        type: string
+                      description: "Further annotations of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podLabels:
+                      additionalProperties:
+                        maxLength: 63
+                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                        type: string
+                      description: "Further labels of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     postgres:
                       description: See `databasetiers.spec.postgres`.
@@ -2524,7 +2650,6 @@ spec:
                           type: string
                         parameters:
                           additionalProperties:
-                            description: "Value of a setting, as text: `\"200\"`, `64MB`, `\"on\"`."
                             maxLength: 1024
                             type: string
                           maxProperties: 128
@@ -2544,12 +2669,12 @@ spec:
                                 cpu:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             requests:
@@ -2557,12 +2682,12 @@ spec:
                                 cpu:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   maxLength: 20
                                   minimum: 0.0
-                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                   x-kubernetes-int-or-string: true
                               type: object
                           type: object
@@ -2579,7 +2704,7 @@ spec:
                         storage:
                           maxLength: 20
                           minimum: 0.0
-                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                           - message: must be at least 256Mi and at most 64Ti
@@ -2599,6 +2724,12 @@ spec:
                       x-kubernetes-validations:
                       - message: "`version` of an existing database cannot be changed; create another database"
                         rule: "(has(self.version) ? self.version : '17') == (has(oldSelf.version) ? oldSelf.version : '17')"
+                    priorityClassName:
+                      description: "PriorityClass of the pods. Default: that of the cluster."
+                      maxLength: 253
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      type: string
                     tolerations:
                       description: See `appplatforms.spec.services.tolerations`.
                       items:
@@ -2664,7 +2795,6 @@ spec:
                 properties:
                   annotations:
                     additionalProperties:
-                      description: Value of the annotation.
                       maxLength: 1024
                       type: string
                     description: "Annotations of the pods and of the Service, for example for a load balancer. Default: none."
@@ -2698,6 +2828,11 @@ spec:
                     x-kubernetes-validations:
                     - message: "`credentials` must not be true with the origin '*'"
                       rule: "!has(self.credentials) || !self.credentials || !self.origins.exists(o, o == '*')"
+                  dualStack:
+                    description: |-
+                      Whether the Service of the edge has an IPv4 and an IPv6 address. The cluster must have both.
+                      Default: false, and it has the first family of the cluster.
+                    type: boolean
                   imagePullSecrets:
                     description: "Secrets for private registries. Default: none."
                     items:
@@ -2721,7 +2856,6 @@ spec:
                     properties:
                       annotations:
                         additionalProperties:
-                          description: Value of the annotation.
                           maxLength: 1024
                           type: string
                         description: "Annotations of the Ingress. Default: none."
@@ -2741,7 +2875,6 @@ spec:
                     type: object
                   labels:
                     additionalProperties:
-                      description: Label value.
                       maxLength: 63
                       pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                       type: string
@@ -2755,7 +2888,6 @@ spec:
                         key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                   nodeSelector:
                     additionalProperties:
-                      description: Label value.
                       maxLength: 63
                       pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                       type: string
@@ -2767,6 +2899,39 @@ spec:
                       rule: >-
                         self.all(key, key.size() <= 317 &&
                         key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                  podAnnotations:
+                    additionalProperties:
+                      maxLength: 1024
+                      type: string
+                    description: "Further annotations of all pods. Default: none."
+                    maxProperties: 16
+                    type: object
+                    x-kubernetes-validations:
+                    - message: must only have label keys that Orlop does not set itself
+                      rule: >-
+                        self.all(key, key.size() <= 317 &&
+                        !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                        key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                  podLabels:
+                    additionalProperties:
+                      maxLength: 63
+                      pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                      type: string
+                    description: "Further labels of all pods. Default: none."
+                    maxProperties: 16
+                    type: object
+                    x-kubernetes-validations:
+                    - message: must only have label keys that Orlop does not set itself
+                      rule: >-
+                        self.all(key, key.size() <= 317 &&
+                        !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                        key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                  priorityClassName:
+                    description: "PriorityClass of the pods. Default: that of the cluster."
+                    maxLength: 253
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
                   replicas:
                     description: "Number of replicas. Default: 2."
                     format: int32
@@ -2783,12 +2948,12 @@ spec:
                           cpu:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
@@ -2796,12 +2961,12 @@ spec:
                           cpu:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                     type: object
@@ -2925,9 +3090,7 @@ spec:
                       maxItems: 256
                       type: array
                     command:
-                      description: |-
-                        Command of the container. It succeeds with exit code 0. Default: the entry point of the
-                        image.
+                      description: See `appplatforms.spec.services.release.checks.job.command`.
                       items:
                         maxLength: 4096
                         type: string
@@ -2983,7 +3146,7 @@ spec:
                               divisor:
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                               resource:
                                 enum:
@@ -3151,7 +3314,7 @@ spec:
                                     divisor:
                                       maxLength: 20
                                       minimum: 0.0
-                                      pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                      pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
                                       enum:
@@ -3234,12 +3397,12 @@ spec:
                                   cpu:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
@@ -3247,12 +3410,12 @@ spec:
                                   cpu:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                             type: object
@@ -3283,7 +3446,6 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
@@ -3295,6 +3457,39 @@ spec:
                         rule: >-
                           self.all(key, key.size() <= 317 &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podAnnotations:
+                      additionalProperties:
+                        maxLength: 1024
+                        type: string
+                      description: "Further annotations of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podLabels:
+                      additionalProperties:
+                        maxLength: 63
+                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                        type: string
+                      description: "Further labels of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    priorityClassName:
+                      description: "PriorityClass of the pods. Default: that of the cluster."
+                      maxLength: 253
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      type: string
                     resources:
                       description: "CPU and memory of the container. Default: none. Fields: see `appplatforms.spec.services.initContainers.resources`."
                       properties:
@@ -3303,12 +3498,12 @@ spec:
                             cpu:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
@@ -3316,12 +3511,12 @@ spec:
                             cpu:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                       type: object
@@ -3331,9 +3526,7 @@ spec:
                       - message: "`requests.memory` must be less than or equal to `limits.memory`"
                         rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
                     retries:
-                      description: |-
-                        Number of retries after a failure. The first one starts after 10s, and each further delay is
-                        twice as long. Default: 3.
+                      description: See `appplatforms.spec.services.release.migrate.retries`.
                       format: int32
                       maximum: 10.0
                       minimum: 0.0
@@ -3417,7 +3610,7 @@ spec:
                                     divisor:
                                       maxLength: 20
                                       minimum: 0.0
-                                      pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                      pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
                                       enum:
@@ -3695,12 +3888,12 @@ spec:
                                   cpu:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
@@ -3708,12 +3901,12 @@ spec:
                                   cpu:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                             type: object
@@ -3851,7 +4044,7 @@ spec:
                               size:
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                                 x-kubernetes-validations:
                                 - message: must be at least 1Mi and at most 64Ti
@@ -3910,7 +4103,7 @@ spec:
                               size:
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                             type: object
                           secret:
@@ -4056,6 +4249,15 @@ spec:
                 items:
                   description: Service of the application.
                   properties:
+                    appProtocol:
+                      description: |-
+                        `appProtocol` of the Service's main port. With `tcp`, Istio routes by address and not by the
+                        header `Host`, which the edge passes on. A change starts no release. Default: none.
+                      maxLength: 317
+                      minLength: 1
+                      pattern: >-
+                        ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                      type: string
                     args:
                       description: "Arguments of the command. Default: those of the image, or none if `command` is set."
                       items:
@@ -4121,7 +4323,7 @@ spec:
                                 description: "Unit; the value is rounded up. Default: 1."
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                               resource:
                                 description: Without such a limit, the value is the node's amount.
@@ -4217,6 +4419,63 @@ spec:
                       maxItems: 16
                       type: array
                       x-kubernetes-list-type: atomic
+                    expose:
+                      description: |-
+                        Makes ports reachable from outside the cluster without the edge, for protocols such as SSH.
+                        A change starts no release. Default: none.
+                      properties:
+                        annotations:
+                          additionalProperties:
+                            maxLength: 1024
+                            type: string
+                          description: "Annotations of the Service, for example for a load balancer. Default: none."
+                          maxProperties: 16
+                          type: object
+                          x-kubernetes-validations:
+                          - message: "must only have label keys: up to 63 letters, digits, '-', '_' and '.', with an optional DNS name and '/' before them"
+                            rule: >-
+                              self.all(key, key.size() <= 317 &&
+                              key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                        ports:
+                          description: TCP ports of the Service.
+                          items:
+                            properties:
+                              name:
+                                description: Name of an entry of the service's `ports`, or `main` for its `port`.
+                                maxLength: 15
+                                minLength: 1
+                                pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                                type: string
+                              nodePort:
+                                description: "Port on each node of the cluster. Default: Kubernetes chooses one."
+                                format: int32
+                                maximum: 65535.0
+                                minimum: 1.0
+                                type: integer
+                              port:
+                                description: "Port of the load balancer. Default: that of the container."
+                                format: int32
+                                maximum: 65535.0
+                                minimum: 1.0
+                                type: integer
+                            required:
+                            - name
+                            type: object
+                          maxItems: 9
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - name
+                          x-kubernetes-list-type: map
+                        type:
+                          description: "Type of the Service `<name>-exposed`. Default: `LoadBalancer`."
+                          enum:
+                          - LoadBalancer
+                          - NodePort
+                          type: string
+                      required:
+                      - ports
+                      type: object
                     image:
                       description: Container image.
                       maxLength: 512
@@ -4302,7 +4561,7 @@ spec:
                                     divisor:
                                       maxLength: 20
                                       minimum: 0.0
-                                      pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                      pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
                                       enum:
@@ -4393,13 +4652,13 @@ spec:
                                     description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
@@ -4409,13 +4668,13 @@ spec:
                                     description: "Cores, such as `500m`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     description: "Bytes, such as `128Mi`. Default: unset."
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                             type: object
@@ -4446,7 +4705,6 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
@@ -4457,6 +4715,33 @@ spec:
                       - message: "must only have label keys: up to 63 letters, digits, '-', '_' and '.', with an optional DNS name and '/' before them"
                         rule: >-
                           self.all(key, key.size() <= 317 &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podAnnotations:
+                      additionalProperties:
+                        maxLength: 1024
+                        type: string
+                      description: "Further annotations of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podLabels:
+                      additionalProperties:
+                        maxLength: 63
+                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                        type: string
+                      description: "Further labels of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     port:
                       description: Port of the container for requests.
@@ -4489,6 +4774,12 @@ spec:
                       x-kubernetes-list-map-keys:
                       - name
                       x-kubernetes-list-type: map
+                    priorityClassName:
+                      description: "PriorityClass of the pods. Default: that of the cluster."
+                      maxLength: 253
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      type: string
                     probes:
                       description: "Probes of the container. Default: the defaults of its settings."
                       properties:
@@ -4908,9 +5199,7 @@ spec:
                               maxItems: 256
                               type: array
                             command:
-                              description: |-
-                                Command of the container. It succeeds with exit code 0. Default: the entry point of the
-                                image.
+                              description: See `appplatforms.spec.services.release.checks.job.command`.
                               items:
                                 maxLength: 4096
                                 type: string
@@ -5037,12 +5326,12 @@ spec:
                             cpu:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
@@ -5050,12 +5339,12 @@ spec:
                             cpu:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                       type: object
@@ -5202,7 +5491,7 @@ spec:
                               no limit unless it is set. Default: 64Mi.
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                             x-kubernetes-validations:
                             - message: must be at least 1Ki and at most 1Ti
@@ -5386,7 +5675,7 @@ spec:
                                     divisor:
                                       maxLength: 20
                                       minimum: 0.0
-                                      pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                      pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
                                       enum:
@@ -5437,17 +5726,15 @@ spec:
                             pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                             type: string
                           mounts:
-                            description: "Volumes in this container. Default: none."
+                            description: See `appplatforms.spec.services.initContainers.mounts`.
                             items:
                               properties:
                                 path:
-                                  description: Absolute path in the container.
                                   maxLength: 256
                                   minLength: 1
                                   pattern: ^/[-a-zA-Z0-9._~/]*$
                                   type: string
                                 volume:
-                                  description: Name of a volume in `volumes`.
                                   maxLength: 20
                                   minLength: 1
                                   pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -5687,12 +5974,12 @@ spec:
                                   cpu:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
@@ -5700,12 +5987,12 @@ spec:
                                   cpu:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                             type: object
@@ -5826,7 +6113,7 @@ spec:
                                 description: Size of the volume. It can grow if the storage class allows it.
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                                 x-kubernetes-validations:
                                 - message: must be at least 1Mi and at most 64Ti
@@ -5899,7 +6186,7 @@ spec:
                                 description: "Maximum size. A pod that exceeds it is replaced. Default: no limit."
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                             type: object
                           secret:
@@ -6030,7 +6317,7 @@ spec:
                               divisor:
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                               resource:
                                 enum:
@@ -6229,7 +6516,7 @@ spec:
                                     divisor:
                                       maxLength: 20
                                       minimum: 0.0
-                                      pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                      pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
                                       enum:
@@ -6312,12 +6599,12 @@ spec:
                                   cpu:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
@@ -6325,12 +6612,12 @@ spec:
                                   cpu:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                             type: object
@@ -6361,7 +6648,6 @@ spec:
                         rule: self != 'edge'
                     nodeSelector:
                       additionalProperties:
-                        description: Label value.
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                         type: string
@@ -6373,6 +6659,33 @@ spec:
                         rule: >-
                           self.all(key, key.size() <= 317 &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podAnnotations:
+                      additionalProperties:
+                        maxLength: 1024
+                        type: string
+                      description: "Further annotations of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    podLabels:
+                      additionalProperties:
+                        maxLength: 63
+                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                        type: string
+                      description: "Further labels of all pods. Default: none."
+                      maxProperties: 16
+                      type: object
+                      x-kubernetes-validations:
+                      - message: must only have label keys that Orlop does not set itself
+                        rule: >-
+                          self.all(key, key.size() <= 317 &&
+                          !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                          key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     prefetch:
                       description: |-
                         Number of unfinished jobs that each worker takes from the queue, at least `concurrency`. A
@@ -6382,6 +6695,12 @@ spec:
                       maximum: 1024.0
                       minimum: 1.0
                       type: integer
+                    priorityClassName:
+                      description: "PriorityClass of the pods. Default: that of the cluster."
+                      maxLength: 253
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      type: string
                     probes:
                       description: "Probes of your own consumer. Default: none, and it is ready when it has run for 5 seconds. Fields: see `appplatforms.spec.services.sidecars.probes`."
                       properties:
@@ -6644,12 +6963,12 @@ spec:
                             cpu:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                         requests:
@@ -6657,12 +6976,12 @@ spec:
                             cpu:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                             memory:
                               maxLength: 20
                               minimum: 0.0
-                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                              pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                               x-kubernetes-int-or-string: true
                           type: object
                       type: object
@@ -6780,7 +7099,7 @@ spec:
                                     divisor:
                                       maxLength: 20
                                       minimum: 0.0
-                                      pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                      pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                       x-kubernetes-int-or-string: true
                                     resource:
                                       enum:
@@ -7058,12 +7377,12 @@ spec:
                                   cpu:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               requests:
@@ -7071,12 +7390,12 @@ spec:
                                   cpu:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     maxLength: 20
                                     minimum: 0.0
-                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                             type: object
@@ -7238,7 +7557,7 @@ spec:
                               size:
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                                 x-kubernetes-validations:
                                 - message: must be at least 1Mi and at most 64Ti
@@ -7297,7 +7616,7 @@ spec:
                               size:
                                 maxLength: 20
                                 minimum: 0.0
-                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                                pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                                 x-kubernetes-int-or-string: true
                             type: object
                           secret:

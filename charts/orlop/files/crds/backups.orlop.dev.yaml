@@ -284,7 +284,7 @@ spec:
                           `storage` of the database.
                         maxLength: 20
                         minimum: 0.0
-                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                         x-kubernetes-int-or-string: true
                         x-kubernetes-validations:
                         - message: must be at least 256Mi and at most 64Ti

@@ -117,13 +117,13 @@ spec:
                             description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
@@ -133,13 +133,13 @@ spec:
                             description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                     type: object
@@ -154,7 +154,7 @@ spec:
                       class allows it. Default: 4Gi.
                     maxLength: 20
                     minimum: 0.0
-                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: must be at least 512Mi and at most 16Ti
@@ -252,7 +252,6 @@ spec:
                 type: object
               nodeSelector:
                 additionalProperties:
-                  description: Label value.
                   maxLength: 63
                   pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                   type: string
@@ -264,6 +263,39 @@ spec:
                   rule: >-
                     self.all(key, key.size() <= 317 &&
                     key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              podAnnotations:
+                additionalProperties:
+                  maxLength: 1024
+                  type: string
+                description: "Further annotations of all pods. Default: none."
+                maxProperties: 16
+                type: object
+                x-kubernetes-validations:
+                - message: must only have label keys that Orlop does not set itself
+                  rule: >-
+                    self.all(key, key.size() <= 317 &&
+                    !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                    key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              podLabels:
+                additionalProperties:
+                  maxLength: 63
+                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                  type: string
+                description: "Further labels of all pods. Default: none."
+                maxProperties: 16
+                type: object
+                x-kubernetes-validations:
+                - message: must only have label keys that Orlop does not set itself
+                  rule: >-
+                    self.all(key, key.size() <= 317 &&
+                    !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                    key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              priorityClassName:
+                description: "PriorityClass of the pods. Default: that of the cluster."
+                maxLength: 253
+                minLength: 1
+                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                type: string
               rabbitmq:
                 description: >-
                   RabbitMQ with quorum queues. One of `rabbitmq`, `kafka` and `external` must be
@@ -358,12 +390,12 @@ spec:
                           cpu:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
@@ -371,12 +403,12 @@ spec:
                           cpu:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                     type: object
@@ -389,7 +421,7 @@ spec:
                     description: "Size of the volume of each node. It can grow if the storage class allows it. Default: 1Gi."
                     maxLength: 20
                     minimum: 0.0
-                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: must be at least 256Mi and at most 16Ti
@@ -397,7 +429,7 @@ spec:
                         quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                         quantity(string(self)).compareTo(quantity('16Ti')) <= 0
                   storageClassName:
-                    description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
+                    description: See `brokertiers.spec.kafka.storageClassName`.
                     maxLength: 253
                     minLength: 1
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -644,7 +676,7 @@ spec:
                     description: Size of the volume of each node.
                     maxLength: 20
                     minimum: 0.0
-                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                     x-kubernetes-int-or-string: true
                   storageClassName:
                     description: Storage class of the volumes, if the spec names one.

@@ -145,7 +145,6 @@ spec:
                 x-kubernetes-list-type: map
               nodeSelector:
                 additionalProperties:
-                  description: Label value.
                   maxLength: 63
                   pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                   type: string
@@ -157,6 +156,39 @@ spec:
                   rule: >-
                     self.all(key, key.size() <= 317 &&
                     key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              podAnnotations:
+                additionalProperties:
+                  maxLength: 1024
+                  type: string
+                description: "Further annotations of all pods. Default: none."
+                maxProperties: 16
+                type: object
+                x-kubernetes-validations:
+                - message: must only have label keys that Orlop does not set itself
+                  rule: >-
+                    self.all(key, key.size() <= 317 &&
+                    !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                    key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              podLabels:
+                additionalProperties:
+                  maxLength: 63
+                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                  type: string
+                description: "Further labels of all pods. Default: none."
+                maxProperties: 16
+                type: object
+                x-kubernetes-validations:
+                - message: must only have label keys that Orlop does not set itself
+                  rule: >-
+                    self.all(key, key.size() <= 317 &&
+                    !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                    key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              priorityClassName:
+                description: "PriorityClass of the pods. Default: that of the cluster."
+                maxLength: 253
+                minLength: 1
+                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                type: string
               proxy:
                 description: |-
                   Proxy that presents the nodes as one plain server. Default: 2 pods for a new cache with
@@ -180,7 +212,7 @@ spec:
                     description: "Size of the near cache of each pod. Only classes with `nearCache` use it. Default: 64Mi."
                     maxLength: 20
                     minimum: 0.0
-                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: must be at least 1Mi and at most 16Gi
@@ -207,13 +239,13 @@ spec:
                             description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
@@ -223,13 +255,13 @@ spec:
                             description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                     type: object
@@ -348,7 +380,7 @@ spec:
                     description: "Maximum size of the keys and values of each node. Default: 256Mi."
                     maxLength: 20
                     minimum: 0.0
-                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: must be at least 16Mi and at most 256Gi
@@ -383,12 +415,12 @@ spec:
                           cpu:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
@@ -396,12 +428,12 @@ spec:
                           cpu:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                     type: object
@@ -424,7 +456,7 @@ spec:
                       grow if the storage class allows it. Default: 3 times `memory`, but at least 1Gi.
                     maxLength: 20
                     minimum: 0.0
-                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: must be at least 64Mi and at most 16Ti
@@ -445,7 +477,8 @@ spec:
                 description: |-
                   Whether one zone may contain half of the primaries or more. This cannot be avoided with 1, 2
                   or 4 shards in three zones, and the loss of such a zone stops the whole cache until the zone
-                  is back. With `Refuse`, a cache does not start with or change to such a size. Default: `Refuse`.
+                  is back. With `Refuse`, a cache does not start with or change to such a size.
+                  Default: `Refuse`, but `Allow` for a cache that is created in fewer than three zones.
                 enum:
                 - Refuse
                 - Allow
@@ -649,7 +682,7 @@ spec:
                     description: Maximum size of the keys and values of each node.
                     maxLength: 20
                     minimum: 0.0
-                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                     x-kubernetes-int-or-string: true
                   mode:
                     description: How the nodes share the keys. Absent for `Sharded`.
@@ -675,7 +708,7 @@ spec:
                     description: Size of the volume of each node.
                     maxLength: 20
                     minimum: 0.0
-                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                     x-kubernetes-int-or-string: true
                   storageClassName:
                     description: Storage class of the volumes, if the spec names one.

@@ -61,13 +61,13 @@ spec:
                             description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
@@ -77,13 +77,13 @@ spec:
                             description: "Cores, such as `500m`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             description: "Bytes, such as `128Mi`. Default: unset."
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                     type: object
@@ -182,7 +182,7 @@ spec:
                               `storage` of the database.
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                             x-kubernetes-validations:
                             - message: must be at least 256Mi and at most 64Ti
@@ -243,7 +243,6 @@ spec:
                 x-kubernetes-list-type: map
               nodeSelector:
                 additionalProperties:
-                  description: Label value.
                   maxLength: 63
                   pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                   type: string
@@ -254,6 +253,33 @@ spec:
                 - message: "must only have label keys: up to 63 letters, digits, '-', '_' and '.', with an optional DNS name and '/' before them"
                   rule: >-
                     self.all(key, key.size() <= 317 &&
+                    key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              podAnnotations:
+                additionalProperties:
+                  maxLength: 1024
+                  type: string
+                description: "Further annotations of all pods. Default: none."
+                maxProperties: 16
+                type: object
+                x-kubernetes-validations:
+                - message: must only have label keys that Orlop does not set itself
+                  rule: >-
+                    self.all(key, key.size() <= 317 &&
+                    !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
+                    key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+              podLabels:
+                additionalProperties:
+                  maxLength: 63
+                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                  type: string
+                description: "Further labels of all pods. Default: none."
+                maxProperties: 16
+                type: object
+                x-kubernetes-validations:
+                - message: must only have label keys that Orlop does not set itself
+                  rule: >-
+                    self.all(key, key.size() <= 317 &&
+                    !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
                     key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
               postgres:
                 description: >-
@@ -282,7 +308,6 @@ spec:
                     type: string
                   parameters:
                     additionalProperties:
-                      description: "Value of a setting, as text: `\"200\"`, `64MB`, `\"on\"`."
                       maxLength: 1024
                       type: string
                     description: |-
@@ -312,12 +337,12 @@ spec:
                           cpu:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                       requests:
@@ -325,12 +350,12 @@ spec:
                           cpu:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                           memory:
                             maxLength: 20
                             minimum: 0.0
-                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                             x-kubernetes-int-or-string: true
                         type: object
                     type: object
@@ -351,7 +376,7 @@ spec:
                     description: "Size of each node's volume. It can grow if the storage class allows it. Default: 1Gi."
                     maxLength: 20
                     minimum: 0.0
-                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: must be at least 256Mi and at most 64Ti
@@ -373,6 +398,12 @@ spec:
                 x-kubernetes-validations:
                 - message: "`version` of an existing database cannot be changed; create another database"
                   rule: "(has(self.version) ? self.version : '17') == (has(oldSelf.version) ? oldSelf.version : '17')"
+              priorityClassName:
+                description: "PriorityClass of the pods. Default: that of the cluster."
+                maxLength: 253
+                minLength: 1
+                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                type: string
               tolerations:
                 description: "Tolerated taints. Default: none."
                 items:
@@ -613,7 +644,7 @@ spec:
                     description: Size of the volume.
                     maxLength: 20
                     minimum: 0.0
-                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
                     x-kubernetes-int-or-string: true
                   storageClassName:
                     description: Storage class of the volumes, if the spec names one.

@@ -180,12 +180,13 @@ fn request(failover: &Failover, cache: &CacheTarget) -> Result<String, String> {
         format!("the status of {title} has no epochs: upgrade the operator, or wait for it")
     })?;
     let position = cache.primaries().position(|it| it.shard == failover.shard);
+    let of_status = cache.status.effective.as_ref().map(|it| it.zone_majority);
     if cache
         .spec
         .valkey
         .iter()
         .any(|it| it.mode() == CacheMode::Sharded)
-        && cache.spec.zone_majority() == ZoneMajority::Refuse
+        && cache.spec.zone_majority.or(of_status).unwrap_or_default() == ZoneMajority::Refuse
         && let (Some(mut shards), Some(position)) = (zones(cache), position)
         && let Some(zone) = &failover.to_zone
     {

@@ -12,8 +12,6 @@ use serde::Serialize;
 use super::Database;
 use crate::{cluster::Cluster, forward, patroni};
 
-const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
-
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Node {
     pub(super) pod: String,
@@ -69,7 +67,7 @@ impl Node {
         Self {
             pod: name,
             role: label(ROLE_LABEL).or(alone),
-            zone: label(ZONE_LABEL),
+            zone: label(orlop_plan::labels::ZONE),
             ready: forward::is_ready(pod) && pod.metadata.deletion_timestamp.is_none(),
             has_agent: phase == Some("Running")
                 && ports.any(|port| port.container_port == i32::from(HEALTH_PORT)),

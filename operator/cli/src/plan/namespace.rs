@@ -50,6 +50,8 @@ impl Namespace {
             if let Object::Service(service) = object {
                 let slice = endpoints(service, &observed.pods);
                 observed.endpoint_slices.push(slice);
+                let address = service.spec.as_ref().and_then(|it| it.cluster_ip.as_ref());
+                observed.cluster.is_ipv6 |= address.is_some_and(|it| it.contains(':'));
             }
         }
         observed.quotas.clone_from(&self.quotas);
@@ -89,7 +91,10 @@ impl Namespace {
             Object::Deployment(it) if is_resized => start(it),
             Object::Service(it) => {
                 let address = &mut it.spec.get_or_insert_default().cluster_ip;
-                address.get_or_insert_with(|| CLUSTER_IP.to_owned());
+                let live = live_value
+                    .pointer("/spec/clusterIP")
+                    .and_then(Value::as_str);
+                address.get_or_insert_with(|| live.unwrap_or(CLUSTER_IP).to_owned());
             }
             _ => (),
         }

@@ -9,7 +9,7 @@ use k8s_openapi::{
             HorizontalPodAutoscaler, HorizontalPodAutoscalerCondition,
             HorizontalPodAutoscalerStatus,
         },
-        core::v1::Pod,
+        core::v1::{Pod, PodSpec},
     },
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
@@ -204,7 +204,7 @@ impl<T: Watched> Watch<T> {
     }
 }
 
-/// Keeps the identity, the labels and the status of a pod.
+/// Keeps the identity, the labels, the node and the status of a pod.
 pub(super) fn strip_pod(pod: &mut Pod) {
     let metadata = std::mem::take(&mut pod.metadata);
     pod.metadata = ObjectMeta {
@@ -217,7 +217,11 @@ pub(super) fn strip_pod(pod: &mut Pod) {
         labels: metadata.labels,
         ..ObjectMeta::default()
     };
-    pod.spec = None;
+    let node_name = pod.spec.take().and_then(|spec| spec.node_name);
+    pod.spec = node_name.map(|name| PodSpec {
+        node_name: Some(name),
+        ..PodSpec::default()
+    });
 }
 
 /// Keeps the spec, the desired replicas and whether the autoscaler is active. The rest of the

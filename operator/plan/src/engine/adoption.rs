@@ -74,7 +74,7 @@ pub(crate) fn keep_pods(desired: &mut Object, live: &Object) {
     let Some(earlier) = pods_owner(desired.metadata(), live).cloned() else {
         return;
     };
-    let Some(template) = pod_template_mut(desired) else {
+    let Some(template) = desired.pod_template_mut() else {
         return;
     };
     let metadata = template.metadata.get_or_insert_default();
@@ -146,14 +146,6 @@ fn pod_template(object: &Object) -> Option<&PodTemplateSpec> {
     match object {
         Object::Deployment(object) => Some(&object.spec.as_ref()?.template),
         Object::StatefulSet(object) => Some(&object.spec.as_ref()?.template),
-        _ => None,
-    }
-}
-
-fn pod_template_mut(object: &mut Object) -> Option<&mut PodTemplateSpec> {
-    match object {
-        Object::Deployment(object) => Some(&mut object.spec.as_mut()?.template),
-        Object::StatefulSet(object) => Some(&mut object.spec.as_mut()?.template),
         _ => None,
     }
 }

@@ -21,6 +21,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::{
     Observed, Write, admission, adoption,
+    fit::fit,
     prune::{self, Pruning},
 };
 use crate::kube::{Kind, Object, ObjectName, labels};
@@ -101,9 +102,11 @@ impl Writes {
 }
 
 /// `None` if the live object is up to date.
-fn write(mut desired: Object, observed: &Observed) -> Result<Option<Write>, serde_json::Error> {
+fn write(desired: Object, observed: &Observed) -> Result<Option<Write>, serde_json::Error> {
     let name = desired.name();
-    let Some(live) = observed.get(name.kind, &name.name) else {
+    let live = observed.get(name.kind, &name.name);
+    let mut desired = fit(desired, live, observed, has_pod_template)?;
+    let Some(live) = live else {
         return Ok(Some(Write::Create(with_intent(desired)?)));
     };
     adoption::keep_pods(&mut desired, live);
@@ -121,8 +124,17 @@ fn write(mut desired: Object, observed: &Observed) -> Result<Option<Write>, serd
     }))
 }
 
-/// Whether the live object was written from the desired one, or has the same pod template.
+/// Whether the write of the desired object would keep the pod template of the live one.
 pub(crate) fn keeps_pod_template(
+    desired: Object,
+    live: &Object,
+    observed: &Observed,
+) -> Result<bool, serde_json::Error> {
+    has_pod_template(fit(desired, Some(live), observed, has_pod_template)?, live)
+}
+
+/// Whether the live object was written from this one, or has the same pod template.
+pub(crate) fn has_pod_template(
     mut desired: Object,
     live: &Object,
 ) -> Result<bool, serde_json::Error> {

@@ -2,11 +2,13 @@
 
 mod admission;
 mod adoption;
+mod cluster;
 pub(crate) mod condition;
 mod data_services;
 pub(crate) mod diff;
 mod entropy;
 mod fence;
+mod fit;
 mod observed;
 mod plan;
 mod prune;
@@ -16,6 +18,7 @@ pub(crate) mod validation;
 
 pub use admission::admitted_changes;
 pub use adoption::{Adoption, adds_owner_reference};
+pub use cluster::{Cluster, Extent, Nodes};
 pub use condition::ConditionUpdate;
 pub(crate) use data_services::ANSWER_AGE_MAX;
 pub use data_services::{Answer, Password, ReadFailure, Snapshot, Source};

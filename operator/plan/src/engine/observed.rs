@@ -13,7 +13,7 @@ use k8s_openapi::api::{
 
 use orlop_crds::{AppService, Backup, BrokerTier, CommonStatus, DatabaseTier, Restore};
 
-use super::{Entropy, Password};
+use super::{Cluster, Entropy, Password};
 use crate::{
     Snapshots,
     kube::{Kind, Object, ObjectName, Owner, owners::Ownership},
@@ -64,6 +64,7 @@ pub struct Observed {
     pub pods_with_claims: Vec<Pod>,
     /// Last answers of the data services.
     pub snapshots: Snapshots,
+    pub cluster: Cluster,
     pub entropy: Entropy,
     /// A new certificate, if the plan [needs one](crate::Reconcile::needs_certificate).
     pub certificate: Option<Certificate>,

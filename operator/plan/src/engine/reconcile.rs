@@ -132,7 +132,8 @@ impl<'a, K: Reconcile> Reconciler<'a, K> {
 
     /// All objects to read by name for [`Observed`], which has only the children and pods yet.
     pub fn unwatched(&self, observed: &Observed) -> BTreeSet<ObjectName> {
-        let secrets = self.secrets().into_iter();
+        let of_images = observed.cluster.pull_secrets.iter().cloned();
+        let secrets = self.secrets().into_iter().chain(of_images);
         let secrets = secrets.map(|name| ObjectName::new(Kind::Secret, &name));
         let configuration = |valid| K::configuration(valid, observed);
         let configuration = self.valid.as_ref().map(configuration).unwrap_or_default();

@@ -220,6 +220,12 @@ pub(crate) fn waiting(status: &ContainerStatus) -> Option<(&str, &str)> {
     ))
 }
 
+/// Whether the image of one of the pod's containers cannot be pulled.
+pub(crate) fn lacks_image(pod: &Pod) -> bool {
+    let mut causes = users::containers(pod).filter_map(diagnose_waiting);
+    causes.any(|cause| cause.reason == Reason::ImagePullFailed)
+}
+
 fn diagnose_waiting(status: &ContainerStatus) -> Option<Cause> {
     let (reason, message) = waiting(status)?;
     let cause = |reason, message| Some(Cause { reason, message });

@@ -45,6 +45,8 @@ pub const NODE_INDEX: &str = "orlop.dev/node-index";
 /// Label: `proxy` on the pods of a cache's proxy. On those of a database: `primary`, `standby`,
 /// `backup`, `restore` or `drill`.
 pub const ROLE: &str = orlop_contract::postgres::ROLE_LABEL;
+/// [`ROLE`] of a backup server's pod and of its claim.
+pub const BACKUP_ROLE: &str = "backup";
 /// Annotation of Patroni's ConfigMaps: UID of the Restore after which they were created.
 pub const RESTORE: &str = "orlop.dev/restore";
 /// Annotation of the pods of a cache's proxy: their configuration, mounted as a file.
@@ -67,6 +69,17 @@ pub const CONFIG: &str = "orlop.dev/config";
 /// Annotation of a ControllerRevision, a CronJob or a Job: numeric users of containers whose images
 /// name their user.
 pub const RUN_AS_USER: &str = "orlop.dev/run-as-user";
+
+/// Annotation of an object with pods: how its pod template was fitted to the cluster.
+pub const FIT: &str = "orlop.dev/fit";
+/// Annotation of a pod template: fingerprint of the labels and annotations that the user declares.
+pub const DECLARED: &str = "orlop.dev/declared-metadata";
+/// Label of a node, and since Kubernetes 1.35 of its pods.
+pub const ZONE: &str = "topology.kubernetes.io/zone";
+/// Label of a node with its name.
+pub const HOSTNAME: &str = "kubernetes.io/hostname";
+/// Label of the nodes that run the control plane.
+pub const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
 
 /// Label selector in the notation of the scale subresource: `key=value,...`.
 pub(crate) fn selector_text(labels: &BTreeMap<String, String>) -> String {

@@ -7,7 +7,9 @@ use k8s_openapi::{
         apps::v1::{ControllerRevision, Deployment, StatefulSet},
         autoscaling::v2::HorizontalPodAutoscaler,
         batch::v1::{CronJob, Job},
-        core::v1::{ConfigMap, PersistentVolumeClaim, Secret, Service, ServiceAccount},
+        core::v1::{
+            ConfigMap, PersistentVolumeClaim, PodTemplateSpec, Secret, Service, ServiceAccount,
+        },
         networking::v1::Ingress,
         policy::v1::PodDisruptionBudget,
         rbac::v1::{Role, RoleBinding},
@@ -182,6 +184,17 @@ impl fmt::Display for ObjectName {
 }
 
 impl Object {
+    /// `None` for kinds without pods.
+    pub(crate) fn pod_template_mut(&mut self) -> Option<&mut PodTemplateSpec> {
+        match self {
+            Self::CronJob(it) => Some(&mut it.spec.job_template.spec.as_mut()?.template),
+            Self::Deployment(it) => Some(&mut it.spec.as_mut()?.template),
+            Self::Job(it) => Some(&mut it.spec.as_mut()?.template),
+            Self::StatefulSet(it) => Some(&mut it.spec.as_mut()?.template),
+            _ => None,
+        }
+    }
+
     #[must_use]
     pub fn name(&self) -> ObjectName {
         let name = self.metadata().name.clone().unwrap_or_default();

@@ -15,12 +15,16 @@ use k8s_openapi::{
         policy::v1::PodDisruptionBudgetSpec,
     },
     apimachinery::pkg::{
-        api::resource::Quantity, apis::meta::v1::LabelSelector, util::intstr::IntOrString,
+        api::resource::Quantity,
+        apis::meta::v1::{LabelSelector, ObjectMeta},
+        util::intstr::IntOrString,
     },
 };
-use orlop_crds::pod as spec;
+use orlop_crds::{edge::AnnotationValue, pod as spec};
+use serde_json::json;
 
 use super::labels;
+use crate::engine::diff::fingerprint;
 
 /// Delay between the deletion of a pod and its stop signal. Meanwhile kube-proxy removes the pod
 /// from the Services on all nodes.
@@ -38,12 +42,49 @@ pub(crate) fn drain_pause() -> Lifecycle {
     }
 }
 
-/// A pod spec with only the user's options: pull secrets, tolerations and node selector.
+/// Metadata of a pod: the labels and annotations of the operator, and those of the user.
+pub(crate) fn metadata(
+    options: &spec::PodOptions,
+    labels: BTreeMap<String, String>,
+    annotations: impl IntoIterator<Item = (String, String)>,
+) -> ObjectMeta {
+    let declared = options.pod_labels.iter();
+    let declared = declared.map(|(key, value)| (key.clone(), value.0.clone()));
+    let mut all = self::annotations(&options.pod_annotations);
+    // A comparison with the live template would miss a removed key.
+    if !(options.pod_labels.is_empty() && all.is_empty()) {
+        let declared = fingerprint(&json!([options.pod_labels, all]));
+        all.insert(labels::DECLARED.to_owned(), declared);
+    }
+    all.extend(annotations);
+    ObjectMeta {
+        labels: Some(declared.chain(labels).collect()),
+        annotations: (!all.is_empty()).then_some(all),
+        ..ObjectMeta::default()
+    }
+}
+
+/// Annotations of the user without those that the operator uses itself.
+pub(crate) fn annotations(
+    declared: &BTreeMap<String, AnnotationValue>,
+) -> BTreeMap<String, String> {
+    let others = declared
+        .iter()
+        .filter(|(key, _)| !key.contains("orlop.dev/"));
+    others
+        .map(|(key, value)| (key.clone(), value.0.clone()))
+        .collect()
+}
+
+/// A pod spec with only the user's options. The others are in its [`metadata`].
 pub(crate) fn options(options: &spec::PodOptions) -> PodSpec {
     let spec::PodOptions {
         image_pull_secrets,
         tolerations,
         node_selector,
+        priority_class_name,
+        pod_labels: _,
+        pod_annotations: _,
     } = options;
     let image_pull_secrets: Vec<_> = image_pull_secrets.iter().map(local_reference).collect();
     let tolerations: Vec<_> = tolerations.iter().map(toleration).collect();
@@ -55,6 +96,7 @@ pub(crate) fn options(options: &spec::PodOptions) -> PodSpec {
         image_pull_secrets: (!image_pull_secrets.is_empty()).then_some(image_pull_secrets),
         tolerations: (!tolerations.is_empty()).then_some(tolerations),
         node_selector: (!node_selector.is_empty()).then_some(node_selector),
+        priority_class_name: priority_class_name.clone(),
         ..PodSpec::default()
     }
 }
@@ -274,7 +316,7 @@ pub(crate) fn one_by_one(selector: LabelSelector) -> PodDisruptionBudgetSpec {
 /// Spreads pods evenly over zones, then over nodes. It is a preference: if a zone is lost, its pods
 /// start in the other zones.
 pub(crate) fn spread(selector: &BTreeMap<String, String>) -> Vec<TopologySpreadConstraint> {
-    ["topology.kubernetes.io/zone", "kubernetes.io/hostname"]
+    [labels::ZONE, labels::HOSTNAME]
         .into_iter()
         .map(|key| TopologySpreadConstraint {
             max_skew: 1,

@@ -1,12 +1,12 @@
 //! Values that a program reads from ConfigMaps and Secrets.
 //!
 //! The values belong to the revision, like the image. Its pods read immutable copies, so all of
-//! them have the same values, and a rollback restores the old ones. A copy is named after its
-//! content, so revisions with equal values share it.
+//! them have the same values, and a rollback restores the old ones. The module `copies` names them.
 //!
 //! A revision whose ControllerRevision names no copies reads the objects themselves. It is replaced
 //! when the values are not those that its ControllerRevision notes.
 
+mod copies;
 mod taken_back;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,12 +23,11 @@ use orlop_crds::{
     pod::{EnvFrom, EnvVar, PodExtensions, ProgramOptions},
     release::ReleaseRecord,
 };
-use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde::Serialize;
 
+pub(crate) use self::copies::{Copies, StoredCopies};
 use crate::{
     Kind, Object, ObjectName, Observed,
-    engine::diff::fingerprint,
     kube::labels,
     release::{revision::Revision, revision_of, revision_template::Template},
 };
@@ -196,67 +195,6 @@ impl Values {
     }
 }
 
-/// Name of the copy of each source. The key is the source's kind and name.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(transparent)]
-pub(crate) struct Copies(BTreeMap<String, String>);
-
-impl Copies {
-    /// Name of the object that pods read instead of the source. Without a copy it is the source.
-    pub(crate) fn name_of(&self, kind: Kind, source: &str) -> String {
-        let copy = self.0.get(&ObjectName::new(kind, source).to_string());
-        copy.map_or(source, String::as_str).to_owned()
-    }
-
-    /// Adds the copy of a source with these values, and returns its name.
-    fn add(&mut self, owner: &str, source: &ObjectName, values: &Values) -> ObjectName {
-        let content = fingerprint(&json!([source.to_string(), values]));
-        let copy = ObjectName::new(source.kind, &format!("{owner}-{content}"));
-        self.0.insert(source.to_string(), copy.name.clone());
-        copy
-    }
-
-    fn fingerprint(&self) -> String {
-        fingerprint(&json!(self))
-    }
-
-    /// The revision of a spec whose pods read these copies.
-    fn revision(&self, spec: &str) -> Revision {
-        Revision::of_value(&json!([spec, self.fingerprint()]))
-    }
-
-    /// Each source with its copy.
-    fn with_sources(&self) -> impl Iterator<Item = (ObjectName, ObjectName)> {
-        self.0.iter().filter_map(|(source, copy)| {
-            let (kind, name) = source.split_once('/')?;
-            let kind = Kind::parse(kind)?;
-            Some((ObjectName::new(kind, name), ObjectName::new(kind, copy)))
-        })
-    }
-
-    fn objects(&self) -> impl Iterator<Item = ObjectName> {
-        self.with_sources().map(|(_, copy)| copy)
-    }
-}
-
-/// The copies of a revision, in its ControllerRevision.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct StoredCopies {
-    /// Revision of the spec without the values.
-    spec: String,
-    copies: Copies,
-}
-
-impl StoredCopies {
-    /// Key in the data of the ControllerRevision.
-    pub(crate) const KEY: &str = "configuration";
-
-    fn read(stored: &ControllerRevision) -> Option<Self> {
-        let data = stored.data.as_ref()?.0.get(Self::KEY)?;
-        Self::deserialize(data).ok()
-    }
-}
-
 /// Configuration of the declared revision.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Configuration {
@@ -315,29 +253,31 @@ fn read(
     if sources.0.is_empty() {
         return Ok((spec, Configuration::default()));
     }
-    let (mut copies, mut values) = (Copies::default(), BTreeMap::new());
-    let mut missing = Vec::new();
+    let (mut values, mut missing) = (BTreeMap::new(), Vec::new());
     for (source, keys) in &sources.0 {
         match Values::read(source, keys, observed) {
-            Ok(read) => drop(values.insert(copies.add(owner, source, &read), read)),
+            Ok(read) => drop(values.insert(source.clone(), read)),
             Err(cause) => missing.push(cause),
         }
     }
     if !missing.is_empty() {
         return Err(missing);
     }
-    let all = copies.fingerprint();
-    if reads(&format!("{owner}-{spec}"), &all, observed) {
+    let salted = Copies::salted(owner, &values, observed).fingerprint();
+    let unsalted = Copies::unsalted(owner, &values).fingerprint();
+    let name = format!("{owner}-{spec}");
+    if reads(&name, &salted, observed) || reads(&name, &unsalted, observed) {
         let configuration = Configuration {
-            note: Some(all),
+            note: Some(salted),
             ..Configuration::default()
         };
         return Ok((spec, configuration));
     }
+    let copies = Copies::of(owner, spec.as_str(), &values, observed);
     let revision = copies.revision(spec.as_str());
     let configuration = Configuration {
+        values: copies.contents(values),
         copies,
-        values,
         spec: spec.to_string(),
         ..Configuration::default()
     };

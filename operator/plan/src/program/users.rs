@@ -111,7 +111,7 @@ pub(crate) fn is_refused(pod: &Pod) -> bool {
     containers.any(|container| refused_user(container).and_then(number).is_some())
 }
 
-fn containers(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
+pub(crate) fn containers(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
     pod.status.iter().flat_map(|status| {
         let before = status.init_container_statuses.iter().flatten();
         before.chain(status.container_statuses.iter().flatten())

@@ -16,8 +16,10 @@ use crate::{engine::diff::fingerprint, program::volumes};
 #[must_use]
 pub fn revision_fields(mut spec: Value) -> Value {
     if let Value::Object(fields) = &mut spec {
-        fields.remove("replicas");
-        fields.remove("scale");
+        // These fields change no pod.
+        for field in ["replicas", "scale", "expose", "appProtocol"] {
+            fields.remove(field);
+        }
         let release = fields.remove("release");
         let migrate = release.and_then(|release| release.get("migrate").cloned());
         fields.extend(migrate.map(|migrate| ("migrate".to_owned(), migrate)));
@@ -33,8 +35,8 @@ pub(crate) struct Revision(String);
 impl Revision {
     const LENGTH: usize = 10;
 
-    /// The revision that a spec declares. The hash covers everything except the number of replicas
-    /// and the release policy. Of the release policy it covers the migration. The values of
+    /// The revision that a spec declares. The hash covers everything except the number of replicas,
+    /// the Services and the release policy. Of the release policy it covers the migration. The values of
     /// referenced ConfigMaps and Secrets are added by `program::configuration`.
     ///
     /// # Errors

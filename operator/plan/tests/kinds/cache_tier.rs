@@ -34,7 +34,12 @@ impl Simulation {
 
     /// A cache that is ready.
     pub(crate) fn complete() -> Self {
-        let mut simulation = Self::new();
+        Self::new().formed()
+    }
+
+    /// Makes passes over a new cache until it is ready.
+    pub(crate) fn formed(self) -> Self {
+        let mut simulation = self;
         simulation.pass();
         simulation.run_pods();
         simulation.pass();

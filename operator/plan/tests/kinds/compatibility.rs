@@ -1,9 +1,9 @@
 //! An upgrade from a released commit changes nothing that runs or holds data.
 
-use orlop_plan::{Kind, labels};
+use orlop_plan::{Cluster, Kind, Object, labels};
 use serde_json::{Value, json};
 
-use crate::released::ReleasedCluster;
+use crate::{clusters::with_zones, released::ReleasedCluster};
 
 const RECORDINGS: [&str; 4] = [
     "02d7708/kinds",
@@ -37,6 +37,25 @@ const SENTENCES_AND_TIMES: [&str; 7] = [
 fn an_upgrade_restarts_and_deletes_nothing_releases_no_revision_and_runs_no_job() {
     for recording in RECORDINGS {
         let released = ReleasedCluster::read(recording);
+        let mut upgraded = released.clone();
+        upgraded.reconcile();
+        assert_eq!(changes(&released, &upgraded), [""; 0], "{recording}");
+    }
+}
+
+#[test]
+fn an_upgrade_restarts_nothing_in_a_cluster_to_which_new_pods_would_be_fitted() {
+    let secret = json!({"metadata": {"name": "login"}});
+    let secret = Object::from_value(Kind::Secret, secret).unwrap();
+    for recording in RECORDINGS {
+        let mut released = ReleasedCluster::read(recording);
+        released.objects.insert(secret.name(), secret.clone());
+        released.cluster = Cluster {
+            assigns_users: true,
+            registries: ["orlop.dev".to_owned()].into(),
+            pull_secrets: vec!["login".to_owned()],
+            ..with_zones(&[""])
+        };
         let mut upgraded = released.clone();
         upgraded.reconcile();
         assert_eq!(changes(&released, &upgraded), [""; 0], "{recording}");

@@ -7,6 +7,7 @@ mod apis;
 mod broker;
 mod cache_tier;
 mod cdn;
+mod clusters;
 mod compatibility;
 mod database;
 mod edge;

@@ -5,10 +5,10 @@ use k8s_openapi::api::{
     core::v1::{PodSpec, Service},
 };
 use orlop_crds::{AppPlatform, AppService, Reason};
-use orlop_plan::{Kind, Object, ObjectName, Observed};
+use orlop_plan::{Kind, Object, ObjectName, Observed, Reconcile as _};
 use serde_json::{Value, json};
 
-use crate::render::{platform_objects, second_pass, service_objects, store};
+use crate::render::{platform_objects, second_pass, service_objects, settings, store};
 
 /// Objects of the services of an application, by the name of the component.
 fn services(components: &Value) -> Vec<(String, Vec<Object>)> {
@@ -195,4 +195,40 @@ fn only_the_first_pods_wait_for_a_data_service() {
         ..unready
     };
     assert!(starts_pods(&without_deployment));
+}
+
+#[test]
+fn an_exposed_port_leads_to_the_revision_that_serves_and_starts_no_release() {
+    let mut git = json!({
+        "name": "git", "image": "acme/git:1", "port": 3000, "ports": [{"name": "ssh", "port": 2222}],
+    });
+    let (_, before) = services(&json!([git])).remove(0);
+    git["appProtocol"] = json!("tcp");
+    git["expose"] = json!({"ports": [{"name": "ssh", "port": 22, "nodePort": 30022}]});
+    let (_, objects) = services(&json!([git])).remove(0);
+    assert_eq!(deployment(&objects), deployment(&before));
+
+    let own = json!(service(&objects).spec);
+    assert_eq!(own["ports"][0]["appProtocol"], "tcp");
+    let name = ObjectName::new(Kind::Service, "shop-git-exposed");
+    let exposed = objects.iter().find(|it| it.name() == name).unwrap();
+    let port = json!({"name": "tcp-ssh", "port": 22, "targetPort": 2222, "nodePort": 30022, "protocol": "TCP"});
+    assert_eq!(
+        exposed.to_value().unwrap()["spec"],
+        json!({"type": "LoadBalancer", "selector": own["selector"], "ports": [port]})
+    );
+}
+
+#[test]
+fn an_exposed_port_that_the_container_does_not_have_is_refused() {
+    let service = json!({
+        "metadata": {"name": "git"},
+        "spec": {"image": "acme/git:1", "port": 3000, "expose": {"ports": [{"name": "ssh"}]}},
+    });
+    let service: AppService = serde_json::from_value(service).unwrap();
+    let refusal = format!("{:?}", service.validate(&settings()).unwrap_err());
+    assert!(
+        refusal.contains("a name in `ports`, but is 'ssh'"),
+        "{refusal}"
+    );
 }

@@ -9,8 +9,8 @@ use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
 use orlop_plan::{
-    Action, Answer, Entropy, Images, Kind, Object, ObjectName, Observed, Owner, Plan, RabbitMqTask,
-    Reconcile, Reconciler, Settings, Snapshot, Snapshots, Sources, ValkeyNode, Write,
+    Action, Answer, Cluster, Entropy, Images, Kind, Object, ObjectName, Observed, Owner, Plan,
+    RabbitMqTask, Reconcile, Reconciler, Settings, Snapshot, Snapshots, Sources, ValkeyNode, Write,
     broker::{
         BrokerReading, QueueStatistics,
         reading::{Queue, User},
@@ -34,6 +34,7 @@ const ROUNDS_MAX: usize = 20;
 #[derive(Clone, Default)]
 pub(crate) struct ReleasedCluster {
     pub(crate) objects: BTreeMap<ObjectName, Object>,
+    pub(crate) cluster: Cluster,
     pods: Vec<Pod>,
     endpoint_slices: Vec<EndpointSlice>,
     /// By name of the BrokerTier.
@@ -162,6 +163,7 @@ impl ReleasedCluster {
         let mut observed = Observed {
             pods: pods.cloned().collect(),
             endpoint_slices: endpoint_slices.cloned().collect(),
+            cluster: self.cluster.clone(),
             entropy: Entropy::new([7; 32]),
             ..Observed::of_owner(children.cloned(), &owner)
         };

@@ -100,6 +100,33 @@ fn a_changed_value_is_a_new_revision() {
 }
 
 #[test]
+fn the_name_of_a_copy_does_not_follow_from_the_values_of_its_secret() {
+    let with_uid = |uid: &str| {
+        let mut access = secret("access", "token");
+        access.metadata.uid = Some(uid.to_owned());
+        access
+    };
+    let start = |uid: &str| {
+        let mut simulation = pool();
+        set_level(&mut simulation, "info");
+        simulation.observed.secrets.push(with_uid(uid));
+        simulation.settle();
+        simulation
+    };
+    let (mut one, other) = (start("one"), start("other"));
+    assert_ne!(variable(&one, "TOKEN"), variable(&other, "TOKEN"));
+    assert_ne!(one.active(), other.active());
+
+    // Tools that manage Secrets often delete and create them.
+    let active = one.active();
+    let secrets = &mut one.observed.secrets;
+    secrets.retain(|it| it.metadata.name.as_deref() != Some("access"));
+    secrets.push(with_uid("new"));
+    one.settle();
+    assert_eq!(one.active(), active);
+}
+
+#[test]
 fn a_revision_that_was_aborted_before_its_start_stays_back_and_the_old_one_gets_a_new_value() {
     let mut simulation = released("info");
     simulation.set_release(&json!({"promote": {"mode": "Manual"}}));

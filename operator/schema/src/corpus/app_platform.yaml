@@ -19,12 +19,16 @@ spec:
   edge:
     replicas: 2
     serviceType: NodePort
+    dualStack: true
     resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
     imagePullSecrets: [{name: registry}]
     tolerations:
     - {key: dedicated, operator: Equal, effect: NoSchedule}
     - {key: spot, value: web, effect: NoExecute, tolerationSeconds: 60}
     nodeSelector: {disk: ssd}
+    priorityClassName: high
+    podLabels: {disk: ssd}
+    podAnnotations: {disk: any text}
     annotations: {disk: any text}
     labels: {disk: fast}
     tracePercent: 10
@@ -45,6 +49,9 @@ spec:
     - {key: dedicated, operator: Equal, effect: NoSchedule}
     - {key: spot, value: web, effect: NoExecute, tolerationSeconds: 60}
     nodeSelector: {disk: ssd}
+    priorityClassName: high
+    podLabels: {disk: ssd}
+    podAnnotations: {disk: any text}
   - name: kept
     postgres:
       resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
@@ -74,6 +81,9 @@ spec:
     - {key: dedicated, operator: Equal, effect: NoSchedule}
     - {key: spot, value: web, effect: NoExecute, tolerationSeconds: 60}
     nodeSelector: {disk: ssd}
+    priorityClassName: high
+    podLabels: {disk: ssd}
+    podAnnotations: {disk: any text}
   - name: other
     valkey:
       resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
@@ -99,6 +109,9 @@ spec:
     - {key: dedicated, operator: Equal, effect: NoSchedule}
     - {key: spot, value: web, effect: NoExecute, tolerationSeconds: 60}
     nodeSelector: {disk: ssd}
+    priorityClassName: high
+    podLabels: {disk: ssd}
+    podAnnotations: {disk: any text}
   - name: bus
     rabbitmq:
       resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
@@ -130,6 +143,7 @@ spec:
       liveness: *timing
     replicas: 3
     ports: [{name: metrics, port: 9090}]
+    expose: {type: NodePort, ports: [{name: metrics, port: 90, nodePort: 30090}], annotations: {disk: any text}}
     runAsUser: 1000
     volumes: &volumes
     - {name: config, path: /etc/app/app.conf, configMap: {name: app, key: app.conf, executable: true}}
@@ -175,7 +189,11 @@ spec:
     - {key: dedicated, operator: Equal, effect: NoSchedule}
     - {key: spot, value: web, effect: NoExecute, tolerationSeconds: 60}
     nodeSelector: {disk: ssd}
+    priorityClassName: high
+    podLabels: {disk: ssd}
+    podAnnotations: {disk: any text}
     serviceAccountName: web
+    appProtocol: tcp
     release:
       promote: {mode: Automatic}
       preview: {replicas: 1, header: {name: X-Preview, value: "next"}}
@@ -255,6 +273,9 @@ spec:
     imagePullSecrets: [{name: registry}]
     tolerations: *tolerations
     nodeSelector: {disk: ssd}
+    priorityClassName: high
+    podLabels: {disk: ssd}
+    podAnnotations: {disk: any text}
     runAsUser: 1000
     volumes: *volumes
     initContainers: *containers
@@ -356,7 +377,11 @@ spec:
     - {key: dedicated, operator: Equal, effect: NoSchedule}
     - {key: spot, value: web, effect: NoExecute, tolerationSeconds: 60}
     nodeSelector: {disk: ssd}
+    priorityClassName: high
+    podLabels: {disk: ssd}
+    podAnnotations: {disk: any text}
     serviceAccountName: orders
+    appProtocol: tcp
     release:
       promote: {mode: Automatic}
       preview: {replicas: 1, header: {name: X-Preview, value: "next"}}
@@ -465,6 +490,9 @@ spec:
     - {key: dedicated, operator: Equal, effect: NoSchedule}
     - {key: spot, value: web, effect: NoExecute, tolerationSeconds: 60}
     nodeSelector: {disk: ssd}
+    priorityClassName: high
+    podLabels: {disk: ssd}
+    podAnnotations: {disk: any text}
   - name: fixed
     source: {rabbitmq: {broker: mq, queue: emails}}
     handler: {http: {service: helper, path: /}}

@@ -33,6 +33,7 @@ spec:
   replicas: 3
   protocol: HTTP
   ports: [{name: metrics, port: 9090}]
+  expose: {type: NodePort, ports: [{name: metrics, port: 90, nodePort: 30090}], annotations: {disk: any text}}
   runAsUser: 1000
   volumes:
   - {name: config, path: /etc/app/app.conf, configMap: {name: app, key: app.conf, executable: true}}
@@ -78,7 +79,11 @@ spec:
   - {key: dedicated, operator: Equal, effect: NoSchedule}
   - {key: spot, value: web, effect: NoExecute, tolerationSeconds: 60}
   nodeSelector: {disk: ssd}
+  priorityClassName: high
+  podLabels: {disk: ssd}
+  podAnnotations: {disk: any text}
   serviceAccountName: web
+  appProtocol: tcp
   release:
     promote: {mode: Automatic}
     preview: {replicas: 1, header: {name: X-Preview, value: "next"}}

@@ -24,6 +24,9 @@ spec:
   - {key: dedicated, operator: Equal, effect: NoSchedule}
   - {key: spot, value: web, effect: NoExecute, tolerationSeconds: 60}
   nodeSelector: {disk: ssd}
+  priorityClassName: high
+  podLabels: {disk: ssd}
+  podAnnotations: {disk: any text}
 ---
 apiVersion: orlop.dev/v1alpha1
 kind: BrokerTier

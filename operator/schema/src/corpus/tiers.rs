@@ -56,6 +56,16 @@ pub(super) fn image_or_api() -> Vec<Relation<'static>> {
             Some("spec"),
         ),
         spec(
+            "an API with exposed ports",
+            json!({"api": api, "expose": {"ports": [{"name": "main"}]}}),
+            Some("spec"),
+        ),
+        spec(
+            "a label of Orlop for the pods",
+            json!({"image": "web", "port": 80, "podLabels": {"orlop.dev/revision": "1"}}),
+            Some("spec.podLabels"),
+        ),
+        spec(
             "an image with a CDN",
             json!({"image": "web", "port": 80, "cdn": {}}),
             Some("spec"),

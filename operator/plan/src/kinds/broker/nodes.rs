@@ -203,6 +203,14 @@ impl Nodes {
         selector.chain(role_label(role)).collect()
     }
 
+    /// A remark if one node of Kubernetes or one zone has most of several nodes.
+    pub(super) fn weak_point(&self, observed: &Observed) -> String {
+        let pods = (0..self.wanted).filter_map(|index| observed.pod(&self.pod_name(index)));
+        let pods: Vec<_> = pods.collect();
+        let cluster = &observed.cluster;
+        cluster.weak_point(&pods, |lost| pods.len() > 1 && 2 * lost.len() >= pods.len())
+    }
+
     /// Lets the drain of a Kubernetes node stop one pod, and none while a node lacks messages.
     pub(super) fn budget(
         &self,

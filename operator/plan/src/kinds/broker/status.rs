@@ -149,8 +149,9 @@ impl Pass<'_> {
         let warning = warning.map(|it| format!("; {it}")).unwrap_or_default();
         Readiness::available(match &self.broker.hosting {
             Hosting::Own(nodes) => format!(
-                "{0} of {0} nodes are ready, {declared}{warning}{1}",
+                "{0} of {0} nodes are ready, {declared}{warning}{1}{2}",
                 nodes.wanted,
+                nodes.weak_point(self.observed),
                 nodes.volumes.remarks(self.observed)
             ),
             Hosting::External { secret } => {

@@ -5,10 +5,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::{
     api::{
         apps::v1::StatefulSet,
-        core::v1::{
-            Affinity, ConfigMap, PodAffinityTerm, PodAntiAffinity, Probe, Secret, Service,
-            TCPSocketAction, TopologySpreadConstraint,
-        },
+        core::v1::{ConfigMap, Probe, Secret, Service, TCPSocketAction},
         policy::v1::PodDisruptionBudget,
     },
     apimachinery::pkg::{
@@ -23,11 +20,10 @@ use super::{
         self, ACCESS_PATH, APP_USER, BUS_PORT, CONF, CONFIG_PATH, DATA_PATH, PORT, Passwords,
         REPLICATION, SENTINEL_CONF, SENTINEL_USERS, USERS,
     },
-    proxy, sentinels,
-    shape::ZoneRule,
-    sizes,
+    proxy, sentinels, sizes,
     tls::Certificate,
     validate::ValidatedCache,
+    zones,
 };
 use crate::{
     Object, Observed,
@@ -60,8 +56,6 @@ const CREDENTIALS: [Credential; 3] = [
 
 /// Names and port numbers.
 const PORTS: [(&str, u16); 2] = [("valkey", PORT), ("bus", BUS_PORT)];
-
-const ZONE: &str = "topology.kubernetes.io/zone";
 
 /// Termination grace period. The node writes its buffers to the volume.
 const GRACE_SECS: i64 = 30;
@@ -308,19 +302,12 @@ pub(super) fn node<'a>(
     observed: &Observed,
 ) -> DataNodes<'a> {
     let name = cache.shape.stateful_set(shard, index);
-    let (announce, affinity, spread) = if cache.is_replicated() {
-        // A preference, so that the cache also starts where there is only one zone.
-        let mut selector = cache.tier.selector();
-        selector.insert(labels::SHARD.to_owned(), shard.to_string());
-        ("--replica-announce-ip", None, pods::spread(&selector))
+    let announce = if cache.is_replicated() {
+        "--replica-announce-ip"
     } else {
-        let affinity = Some(avoid_own_shard(cache, shard));
-        (
-            "--cluster-announce-ip",
-            affinity,
-            vec![spread_over_zones(cache, index)],
-        )
+        "--cluster-announce-ip"
     };
+    let (affinity, spread) = zones::scheduling(cache, (shard, index));
     let default_resources = || sizes::resources(cache.memory, cache.rendering);
     let resources = cache.resources.clone().unwrap_or_else(default_resources);
     DataNodes {
@@ -383,43 +370,6 @@ pub(super) fn readiness_probe(port: &str) -> Probe {
         period_seconds: Some(READINESS_PERIOD_SECS),
         timeout_seconds: Some(2),
         ..Probe::default()
-    }
-}
-
-/// Never schedules two nodes of a shard into the same zone.
-fn avoid_own_shard(cache: &ValidatedCache, shard: u16) -> Affinity {
-    let mut selector = cache.tier.selector();
-    selector.insert(labels::SHARD.to_owned(), shard.to_string());
-    Affinity {
-        pod_anti_affinity: Some(PodAntiAffinity {
-            required_during_scheduling_ignored_during_execution: Some(vec![PodAffinityTerm {
-                label_selector: Some(label_selector_of(selector)),
-                topology_key: ZONE.to_owned(),
-                ..PodAffinityTerm::default()
-            }]),
-            ..PodAntiAffinity::default()
-        }),
-        ..Affinity::default()
-    }
-}
-
-/// Distributes the first nodes of all shards, which become primaries, evenly over the zones. For
-/// all other nodes this is a preference, because they must avoid the zone of their primary.
-fn spread_over_zones(cache: &ValidatedCache, index: u16) -> TopologySpreadConstraint {
-    let mut selector = cache.tier.selector();
-    selector.insert(labels::NODE_INDEX.to_owned(), index.to_string());
-    let enforced = index == 0 && cache.shape.zones == ZoneRule::MajoritySurvives;
-    TopologySpreadConstraint {
-        max_skew: 1,
-        topology_key: ZONE.to_owned(),
-        when_unsatisfiable: if enforced {
-            "DoNotSchedule"
-        } else {
-            "ScheduleAnyway"
-        }
-        .to_owned(),
-        label_selector: Some(label_selector_of(selector)),
-        ..TopologySpreadConstraint::default()
     }
 }
 

@@ -204,7 +204,7 @@ impl CacheCause {
             }
             Self::SplitSlots { .. } => "assign the slots to one primary of the shard",
             Self::ZoneUnknown { .. } => {
-                "label the nodes with `topology.kubernetes.io/zone`, or set `zoneMajority: Allow`"
+                "label the nodes with `topology.kubernetes.io/zone` and run `orlop doctor`, or set `zoneMajority: Allow`"
             }
             Self::SameZone { .. } => "add nodes in further zones, or lower `replicasPerShard`",
             _ => return None,

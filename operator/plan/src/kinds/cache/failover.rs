@@ -98,7 +98,7 @@ pub(super) fn follow_request(cluster: &ClusterView<'_>) -> Result<(), Pending> {
 
 /// Refuses a number of shards whose primaries cannot survive the loss of each zone.
 pub(super) fn check_zones_of_wanted_shards(cluster: &ClusterView<'_>) -> Result<(), CacheCause> {
-    if cluster.shape.zones == ZoneRule::AnyMajority {
+    if cluster.shape.zones != ZoneRule::MajoritySurvives {
         return Ok(());
     }
     let mut zones = cluster.zones(|shard| cluster.leader(shard), |_| true)?;

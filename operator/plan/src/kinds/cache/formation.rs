@@ -76,6 +76,9 @@ impl Choice {
 
 /// Chooses other primaries if a zone has too many of them.
 fn spread(cluster: &ClusterView<'_>, choices: &mut [Choice]) -> Result<(), CacheCause> {
+    if cluster.shape.zones == ZoneRule::Preferred {
+        return Ok(());
+    }
     for shard in 0..cluster.size.shards {
         check_zones(cluster, shard)?;
     }

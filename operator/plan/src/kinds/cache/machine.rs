@@ -13,7 +13,7 @@ use super::{
     formation::decide,
     reading::{CacheReading, Flag, Member, NodeId, Replication, State},
     resizing,
-    shape::{Formation, Shape, Size},
+    shape::{Formation, Shape, Size, ZoneRule},
     slots::SlotRange,
     verification::verify,
 };
@@ -354,7 +354,8 @@ fn attach_replicas(cluster: &ClusterView<'_>) -> Result<(), Pending> {
             if node.view.id == primary.view.id || !needs_primary(cluster, node, primary) {
                 continue;
             }
-            if let Some(cause) = same_zone(node, primary) {
+            let must_differ = cluster.shape.zones != ZoneRule::Preferred;
+            if let Some(cause) = same_zone(node, primary).filter(|_| must_differ) {
                 return Err(cause.into());
             }
             if node.view.stray_keys > 0 {

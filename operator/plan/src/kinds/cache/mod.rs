@@ -34,6 +34,7 @@ mod tls;
 mod validate;
 mod verification;
 mod workloads;
+mod zones;
 
 use jiff::Timestamp;
 use orlop_crds::{CacheTier, CacheTierStatus, Reason};
@@ -104,6 +105,13 @@ impl Reconcile for CacheTier {
         }
     }
 
+    fn refusal(cache: &Hosting, observed: &Observed) -> Option<Invalid> {
+        match cache {
+            Hosting::Own(cache) => zones::refusal(cache, observed),
+            Hosting::External(_) => None,
+        }
+    }
+
     fn sources(cache: &Hosting, observed: &Observed) -> Sources {
         let mut sources = Sources::default();
         match cache {
@@ -125,7 +133,7 @@ impl Reconcile for CacheTier {
         now: Timestamp,
     ) -> Report<CacheTierStatus> {
         match cache {
-            Hosting::Own(cache) => plan(cache, recorded, observed, now),
+            Hosting::Own(cache) => plan(&zones::fitted(cache, observed), recorded, observed, now),
             Hosting::External(cache) => external::plan(cache, recorded, observed, now),
         }
     }

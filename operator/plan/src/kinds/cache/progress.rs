@@ -18,13 +18,8 @@ use super::{
 };
 use crate::{
     Action, Kind, Observed, Password, ReplicatedSource, ReplicatedTask, ValkeyNode, ValkeySource,
-    ValkeyTask,
-    kinds::tier::Rendering,
-    kube::{diagnosis, metadata},
+    ValkeyTask, kinds::tier::Rendering, kube::diagnosis,
 };
-
-/// Label that the API server copies from a node to its pods (KEP-4742).
-const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
 
 /// Recent answers of the nodes, and the step that follows from them.
 pub(super) struct Progress {
@@ -176,7 +171,7 @@ pub(super) fn source(cache: &ValidatedCache, observed: &Observed) -> Option<Valk
     let nodes = workloads::pods(cache, observed).into_iter();
     Some(ValkeySource {
         nodes: nodes
-            .map(|name| server(observed.pod(&name), name.clone()))
+            .map(|name| server(observed.pod(&name), name.clone(), observed))
             .collect(),
         port: PORT,
         has_move_log: Rendering::of_tier(observed) != Some(Rendering::V1),
@@ -191,7 +186,7 @@ pub(super) fn replicated_source(
 ) -> Option<ReplicatedSource> {
     let nodes = source(cache, observed)?;
     let pods = sentinels::pods(observed)
-        .filter_map(|pod| Some(server(Some(pod), pod.metadata.name.clone()?)));
+        .filter_map(|pod| Some(server(Some(pod), pod.metadata.name.clone()?, observed)));
     let mut pods: Vec<_> = pods.collect();
     pods.sort();
     let password = CacheCredentials::of(cache, observed).passwords().sentinel();
@@ -206,14 +201,11 @@ pub(super) fn replicated_source(
     })
 }
 
-fn server(pod: Option<&Pod>, name: String) -> ValkeyNode {
+fn server(pod: Option<&Pod>, name: String, observed: &Observed) -> ValkeyNode {
+    let zone = pod.and_then(|pod| observed.cluster.zone_of(pod));
     ValkeyNode {
         address: pod.and_then(diagnosis::address),
-        zone: pod.and_then(zone).map(str::to_owned),
+        zone: zone.map(str::to_owned),
         name,
     }
-}
-
-pub(super) fn zone(pod: &Pod) -> Option<&str> {
-    metadata::label(&pod.metadata, ZONE_LABEL)
 }

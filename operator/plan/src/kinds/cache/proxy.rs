@@ -3,11 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use k8s_openapi::{
-    api::core::v1::{
-        Container, ContainerPort, PodSpec, PodTemplateSpec, SecretVolumeSource, Volume, VolumeMount,
-    },
-    apimachinery::pkg::apis::meta::v1::ObjectMeta,
+use k8s_openapi::api::core::v1::{
+    Container, ContainerPort, PodSpec, PodTemplateSpec, SecretVolumeSource, Volume, VolumeMount,
 };
 use orlop_contract::{HEALTH_PORT, cache as contract, worker::Millis};
 use orlop_crds::{
@@ -215,11 +212,7 @@ pub(super) fn objects(proxy: &Proxy, access: &str, certificate: &Certificate) ->
     ];
     let template = PodTemplateSpec {
         spec: Some(pod(proxy, &pod_labels)),
-        metadata: Some(ObjectMeta {
-            labels: Some(pod_labels),
-            annotations: Some(annotations.into()),
-            ..ObjectMeta::default()
-        }),
+        metadata: Some(pods::metadata(&proxy.pods, pod_labels, annotations)),
     };
     let deployment = helpers::deployment(&proxy.tier, (ROLE, proxy.replicas), template);
     let budget = (proxy.replicas > 1).then(|| helpers::budget(&proxy.tier, ROLE));

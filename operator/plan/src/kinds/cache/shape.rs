@@ -28,13 +28,15 @@ pub struct Size {
     pub replicas_per_shard: u16,
 }
 
-/// How primaries are distributed over zones. The nodes of one shard are always in different zones.
+/// How the nodes are distributed over zones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ZoneRule {
-    /// A majority of the primaries survives the loss of any zone.
+    /// A majority of the primaries survives the loss of any zone, and so does a node of each shard.
     MajoritySurvives,
-    /// Any distribution, as `zoneMajority: Allow` says.
+    /// Only the nodes of one shard must be in different zones, as `zoneMajority: Allow` says.
     AnyMajority,
+    /// Any distribution, because the cluster has too few zones.
+    Preferred,
 }
 
 /// A replica that the user wants to be promoted. It is valid once, because a promotion

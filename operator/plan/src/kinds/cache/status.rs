@@ -12,12 +12,13 @@ use super::{
     build,
     config::PORT,
     conflicts,
-    progress::{self, NodeState, Progress},
+    progress::{NodeState, Progress},
     proxy, sentinels,
     shape::{Formation, Size},
     sizes,
     tls::Certificate,
     validate::ValidatedCache,
+    zones,
 };
 use crate::{
     Observed, Readiness,
@@ -101,7 +102,10 @@ impl View<'_> {
     pub(super) fn readiness(&self, recorded: Option<&CacheTierStatus>) -> Option<Readiness> {
         let step = self.progress.map(|it| &it.step);
         if step.is_some_and(|step| step.cause.is_none()) {
-            return Some(self.unfinished().unwrap_or_else(|| self.available()));
+            return Some(
+                self.unfinished()
+                    .unwrap_or_else(|| self.available(recorded)),
+            );
         }
         let pods = self.node_pods();
         let of_pods = diagnosis::diagnose(None, &pods, self.observed, self.now).or_else(|| {
@@ -203,7 +207,7 @@ impl View<'_> {
         Some(self.cache.tier.cause(reason, message).into())
     }
 
-    fn available(&self) -> Readiness {
+    fn available(&self, recorded: Option<&CacheTierStatus>) -> Readiness {
         let shape = &self.cache.shape;
         let warning = sizes::volume_warning(&self.cache.effective, self.cache.memory);
         let warning = warning.map(|warning| format!("; {warning}"));
@@ -212,37 +216,22 @@ impl View<'_> {
             replicas_per_shard,
         } = shape.size;
         let state = if self.cache.is_replicated() {
-            format!(
-                "a primary with {replicas_per_shard} replicas holds all keys{}",
-                self.zone_remark()
-            )
+            format!("a primary with {replicas_per_shard} replicas holds all keys")
         } else {
             format!("{shards} shards with {replicas_per_shard} replicas each hold all slots")
         };
         Readiness::available(format!(
-            "{state}{}{}{}",
+            "{state}{}{}{}{}",
+            zones::remark(
+                self.cache,
+                &self.nodes(recorded),
+                &self.node_pods(),
+                self.observed
+            ),
             warning.unwrap_or_default(),
             self.cache.volumes.remarks(self.observed),
             conflicts::remark(&self.conflicts)
         ))
-    }
-
-    /// The zones of a cache without shards are only a preference of the scheduler.
-    fn zone_remark(&self) -> String {
-        let nodes: Vec<_> = self.node_pods().into_iter().map(progress::zone).collect();
-        let sentinels: Vec<_> = sentinels::pods(self.observed).map(progress::zone).collect();
-        let count = |zones: &[Option<&str>], zone: &str| {
-            zones.iter().filter(|it| **it == Some(zone)).count()
-        };
-        let is_needed = |zone: &&&str| {
-            count(&nodes, zone) == nodes.len() || 2 * count(&sentinels, zone) > sentinels.len()
-        };
-        match nodes.iter().flatten().find(is_needed) {
-            Some(zone) if nodes.len() > 1 => format!(
-                "; no replica would take over by itself after the loss of zone {zone}, which has all nodes or most Sentinels"
-            ),
-            _ => String::new(),
-        }
     }
 
     /// State of each node by its own answer. A node without an answer keeps its recorded state.

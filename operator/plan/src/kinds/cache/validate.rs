@@ -49,6 +49,7 @@ pub struct ValidatedCache {
     pub(super) rendering: Rendering,
     /// Bytes of keys and values that a node holds at most.
     pub(super) memory: u64,
+    pub(super) declared_zone_majority: Option<ZoneMajority>,
     pub(super) keyspace_events: Option<String>,
     pub(super) resources: Option<Resources>,
     pub(super) pods: PodOptions,
@@ -163,6 +164,7 @@ fn own(
         rendering: Rendering::NEWEST,
         tier,
         memory,
+        declared_zone_majority: object.spec.zone_majority,
         keyspace_events: valkey.keyspace_events.clone(),
         resources: valkey.resources.clone(),
         pods: object.spec.pods.clone(),

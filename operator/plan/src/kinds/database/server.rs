@@ -31,7 +31,7 @@ use crate::{
 };
 
 /// Role of the server's pod and of its claim.
-pub(super) const ROLE: &str = "backup";
+pub(super) const ROLE: &str = labels::BACKUP_ROLE;
 
 pub(crate) struct Server<'a> {
     pub(crate) owner: &'a Tier,

@@ -1,6 +1,7 @@
 //! Status of a database with nodes: its state, its root cause and its address.
 
 use jiff::Timestamp;
+use k8s_openapi::api::core::v1::Pod;
 use orlop_contract::postgres::{DATABASE, NodeState, PORT, Role, SCOPE_LABEL, Space};
 use orlop_crds::{
     BindingReference, CommonStatus as _, ConditionType, DatabaseTierStatus, Reason, Restore,
@@ -93,7 +94,12 @@ impl View<'_> {
             let detail = "the primary has not reported on `parameters` and `extensions` yet";
             return (!is_known).then(|| pass.tier.cause(Reason::Starting, detail).into());
         }
-        let mut remarks = postgres.volumes.remarks(pass.observed);
+        let nodes = self.layout.nodes.iter();
+        let pods = nodes.filter_map(|node| pass.observed.pod(&pass.names().pod(*node)));
+        let pods: Vec<_> = pods.collect();
+        let stops = |lost: &[&Pod]| pods.len() > 1 && lost.len() == pods.len();
+        let mut remarks = pass.observed.cluster.weak_point(&pods, stops);
+        remarks += &postgres.volumes.remarks(pass.observed);
         if self.states().any(|node| node.space == Space::NearlyFull) {
             remarks += "; a volume is nearly full, so raise `postgres.storage`";
         }

@@ -195,7 +195,7 @@ fn postgres(
     });
     let annotations = object.metadata.annotations.as_ref();
     let switchover = annotations.and_then(|it| it.get(Primary::SWITCHOVER_ANNOTATION));
-    Ok(ValidatedPostgres {
+    let postgres = ValidatedPostgres {
         images: images(image.as_ref(), fixed.map(|it| &it.image), settings)?,
         version,
         standbys: validation::bounded("spec.postgres.standbys", standbys, 0..=standbys_max)?,
@@ -213,7 +213,20 @@ fn postgres(
         cluster_domain: settings.cluster_domain.clone(),
         generation: object.metadata.generation,
         recorded,
-    })
+    };
+    if postgres.needs_agent() && image.as_deref().is_some_and(is_official) {
+        let message = "must not be the official image with `standbys`, `parameters`, `extensions`, \
+                       `pooler` or `backup`, which need programs that only Orlop's image has";
+        return Err(Invalid::new("spec.postgres.image", message));
+    }
+    Ok(postgres)
+}
+
+/// An image with the same name in another registry may be built on Orlop's.
+fn is_official(image: &str) -> bool {
+    let name = image.strip_prefix("docker.io/").unwrap_or(image);
+    let name = name.strip_prefix("library/").unwrap_or(name);
+    !name.contains('/') && name.split([':', '@']).next() == Some("postgres")
 }
 
 fn images(

@@ -20,7 +20,7 @@ use k8s_openapi::{
     },
 };
 use orlop_crds::{
-    edge::{AnnotationValue, Edge, EdgeServiceType, EdgeTls},
+    edge::{Edge, EdgeServiceType, EdgeTls},
     pod::{Amounts, Resources},
 };
 use serde_json::json;
@@ -85,7 +85,8 @@ impl<'a> DesiredEdge<'a> {
             tls: certificates.tls(is_new),
             ..declared.clone()
         };
-        let files = nginx::files(platform, &routes.routed(), &served);
+        let has_ipv6 = observed.cluster.is_ipv6 || declared.dual_stack;
+        let files = nginx::files(platform, &routes.routed(), &served, has_ipv6);
         let fingerprint = diff::fingerprint(&json!([files, certificates.files()]));
         let mut earlier = rollout::config_maps(observed);
         if rollout::has_switched(platform, &fingerprint, observed, now) {
@@ -194,7 +195,7 @@ fn deployment(desired: &DesiredEdge<'_>) -> Deployment {
     let mut labels = labels_of(platform, edge);
     labels.extend(selector(platform));
     labels.insert(labels::CONFIG.to_owned(), desired.fingerprint.clone());
-    let annotations = annotations(&edge.annotations);
+    let annotations = pods::annotations(&edge.annotations);
     Deployment {
         metadata: metadata(platform),
         spec: Some(DeploymentSpec {
@@ -203,11 +204,7 @@ fn deployment(desired: &DesiredEdge<'_>) -> Deployment {
             selector: label_selector(platform),
             strategy: Some(pods::surge_one()),
             template: PodTemplateSpec {
-                metadata: Some(ObjectMeta {
-                    labels: Some(labels),
-                    annotations: (!annotations.is_empty()).then_some(annotations),
-                    ..ObjectMeta::default()
-                }),
+                metadata: Some(pods::metadata(&edge.pods, labels, annotations)),
                 spec: Some(pod(desired)),
             },
             ..DeploymentSpec::default()
@@ -343,7 +340,12 @@ fn service(platform: &ValidatedPlatform, edge: &Edge) -> Service {
     if !edge.tls.is_empty() {
         ports.push(port("https", 443));
     }
-    let annotations = annotations(&edge.annotations);
+    let families = if edge.dual_stack {
+        "RequireDualStack"
+    } else {
+        "SingleStack"
+    };
+    let annotations = pods::annotations(&edge.annotations);
     // Otherwise a node replaces the client's address with its own private one. The edge would take
     // the client for a proxy, and believe its headers.
     let keeps_addresses =
@@ -358,6 +360,8 @@ fn service(platform: &ValidatedPlatform, edge: &Edge) -> Service {
             type_: Some(edge.service_type().as_str().to_owned()),
             selector: Some(selector(platform)),
             ports: Some(ports),
+            // Without a value, the API server would keep the earlier one.
+            ip_family_policy: Some(families.to_owned()),
             external_traffic_policy: keeps_addresses.then(|| "Local".to_owned()),
             ..ServiceSpec::default()
         }),
@@ -396,18 +400,6 @@ fn labels_of(platform: &ValidatedPlatform, edge: &Edge) -> BTreeMap<String, Stri
         .collect();
     labels.extend(common_labels(platform));
     labels
-}
-
-/// Annotations of the user without those that the operator uses itself.
-pub(super) fn annotations(
-    declared: &BTreeMap<String, AnnotationValue>,
-) -> BTreeMap<String, String> {
-    let others = declared
-        .iter()
-        .filter(|(key, _)| !key.contains("orlop.dev/"));
-    others
-        .map(|(key, value)| (key.clone(), value.0.clone()))
-        .collect()
 }
 
 fn common_labels(platform: &ValidatedPlatform) -> BTreeMap<String, String> {

@@ -31,7 +31,7 @@ pub(super) fn ingress(
     let hosts: BTreeSet<Option<&String>> = routes.map(|route| route.host.as_ref()).collect();
     let rules = hosts.into_iter().map(|host| rule(platform, host));
     let tls: Vec<IngressTLS> = edge.tls.iter().map(tls).collect();
-    let annotations = edge::annotations(annotations);
+    let annotations = crate::kube::pods::annotations(annotations);
     Ingress {
         metadata: ObjectMeta {
             annotations: (!annotations.is_empty()).then_some(annotations),

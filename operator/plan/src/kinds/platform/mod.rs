@@ -14,7 +14,7 @@ mod status;
 mod validate;
 
 use jiff::Timestamp;
-use orlop_crds::{AppPlatform, AppPlatformStatus};
+use orlop_crds::{AppPlatform, AppPlatformStatus, Reason};
 
 use self::{
     edge::DesiredEdge,
@@ -124,7 +124,10 @@ impl Reconcile for AppPlatform {
             ..status::status(platform, &jobs, edge, observed, &pending, now)
         };
         let readiness = status::readiness(&status.components);
-        let readiness = readiness.with_remark(&status::remark(&status, edge));
+        let mut readiness = readiness.with_remark(&status::remark(&status, edge));
+        if readiness.reason() == Reason::Available {
+            readiness = readiness.with_remark(observed.cluster.remark());
+        }
         // The components wake the application themselves.
         let edge = status.components.iter().find(|it| it.name == EDGE);
         let edge = edge.and_then(|edge| next_while_starting(edge.reason, now));

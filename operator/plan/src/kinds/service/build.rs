@@ -18,6 +18,7 @@ use k8s_openapi::{
         util::intstr::IntOrString,
     },
 };
+use orlop_crds::pod::{Expose, ExposedPort};
 
 use super::{job_checks, migration, validate::ValidatedService};
 use crate::{
@@ -61,7 +62,7 @@ pub(super) fn objects(
         objects.push(deployment.into());
     }
     let selected = selector(&service.name, &decision.select);
-    objects.push(selecting(service, service.name.clone(), selected).into());
+    objects.push(selecting(service, service.name.clone(), selected.clone()).into());
     let preview = decision.preview.as_ref();
     if preview.is_some() || service.is_previewed_at_edge() {
         let name = preview_name(&service.name);
@@ -80,6 +81,8 @@ pub(super) fn objects(
             .into_iter()
             .map(Object::from),
     );
+    // The API server may refuse a port of the nodes, which must not stop a release.
+    objects.extend(exposed(service, selected).map(Object::from));
     objects
 }
 
@@ -214,25 +217,62 @@ fn selecting(
     }
 }
 
-fn ports(service: &ValidatedService) -> Vec<ServicePort> {
-    let port = |name: &str, port: i32, target_port: IntOrString| ServicePort {
+/// The Service for clients outside the cluster.
+fn exposed(service: &ValidatedService, selector: BTreeMap<String, String>) -> Option<Service> {
+    let Expose {
+        type_,
+        ports,
+        annotations,
+    } = service.spec.container.expose.as_ref()?;
+    let port = |it: &ExposedPort| {
+        let target = service.spec.port_named(&it.name)?;
+        // Service meshes read the protocol from the name.
+        let name = format!("tcp-{}", it.name);
+        Some(ServicePort {
+            node_port: it.node_port,
+            ..port(&name, it.port.unwrap_or(target), IntOrString::Int(target))
+        })
+    };
+    Some(Service {
+        metadata: ObjectMeta {
+            annotations: Some(pods::annotations(annotations)),
+            ..metadata(service, format!("{}-exposed", service.name))
+        },
+        spec: Some(ServiceSpec {
+            type_: Some(type_.unwrap_or_default().as_str().to_owned()),
+            selector: Some(selector),
+            ports: Some(ports.iter().filter_map(port).collect()),
+            ..ServiceSpec::default()
+        }),
+        ..Service::default()
+    })
+}
+
+fn port(name: &str, port: i32, target_port: IntOrString) -> ServicePort {
+    ServicePort {
         name: Some(name.to_owned()),
         port,
         protocol: Some("TCP".to_owned()),
         target_port: Some(target_port),
         ..ServicePort::default()
-    };
+    }
+}
+
+fn ports(service: &ValidatedService) -> Vec<ServicePort> {
     // Service meshes read the protocol from the name.
     let name = if service.speaks_http() {
         PORT_NAME
     } else {
         "tcp"
     };
-    let main = port(
-        name,
-        service.port(),
-        IntOrString::String(PORT_NAME.to_owned()),
-    );
+    let main = ServicePort {
+        app_protocol: service.spec.template.app_protocol.clone(),
+        ..port(
+            name,
+            service.port(),
+            IntOrString::String(PORT_NAME.to_owned()),
+        )
+    };
     let further = service.spec.container.ports.iter();
     let further = further.map(|it| port(&it.name, it.port, IntOrString::Int(it.port)));
     [main].into_iter().chain(further).collect()

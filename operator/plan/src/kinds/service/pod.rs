@@ -3,10 +3,7 @@
 //! The operator adds the Pod Security profile `restricted`, spreading over zones and nodes, and a
 //! pause before a pod stops. Meanwhile all nodes stop sending requests to the pod.
 
-use k8s_openapi::{
-    api::core::v1::{Container, ContainerPort, EnvVar, PodSpec, PodTemplateSpec},
-    apimachinery::pkg::apis::meta::v1::ObjectMeta,
-};
+use k8s_openapi::api::core::v1::{Container, ContainerPort, EnvVar, PodSpec, PodTemplateSpec};
 use orlop_crds::{
     job::JobContainer,
     pod::{ContainerOptions, PodExtensions},
@@ -50,11 +47,11 @@ pub(super) fn template(service: &ValidatedService) -> PodTemplateSpec {
         program.bindings.env.extend(pods::log_origin(&labels));
     }
     let mut template = PodTemplateSpec {
-        metadata: Some(ObjectMeta {
-            labels: Some(labels),
-            annotations: annotation.map(|annotation| [annotation].into()),
-            ..ObjectMeta::default()
-        }),
+        metadata: Some(pods::metadata(
+            &service.spec.template.program.pods,
+            labels,
+            annotation,
+        )),
         spec: Some(PodSpec {
             termination_grace_period_seconds: Some(DRAIN_PAUSE_SECS + stop_secs(service)),
             topology_spread_constraints: Some(pods::spread(&build::selector(
@@ -125,10 +122,11 @@ pub(super) fn job_template(
     labels.remove(labels::NAME);
     labels.insert(labels::JOB.to_owned(), purpose.to_owned());
     PodTemplateSpec {
-        metadata: Some(ObjectMeta {
-            labels: Some(labels),
-            ..ObjectMeta::default()
-        }),
+        metadata: Some(pods::metadata(
+            &service.spec.template.program.pods,
+            labels,
+            None,
+        )),
         spec: Some(PodSpec {
             // Each attempt has its own pod, which keeps its log.
             restart_policy: Some("Never".to_owned()),
@@ -168,6 +166,7 @@ fn own_container(options: &ContainerOptions, image: &str, port: i32) -> Containe
         probes,
         protocol: _,
         ports,
+        expose: _,
         extensions: _,
     } = options;
     let container_port = |name: String, port: i32| ContainerPort {

@@ -156,6 +156,7 @@ pub(super) fn validate(
     let revision = Revision::of(&spec).map_err(|error| Invalid::new("spec", error.to_string()))?;
     api::add_secret_variables(&mut spec);
     check_size(&spec.template)?;
+    check_exposed(&spec)?;
     let extensions = &spec.container.extensions;
     let template = &spec.template;
     let scale = template.scale.as_ref();
@@ -188,6 +189,18 @@ pub(super) fn validate(
         name,
         revision,
         spec,
+    })
+}
+
+fn check_exposed(spec: &AppServiceSpec) -> Result<(), Invalid> {
+    let mut exposed = spec.container.expose.iter().flat_map(|it| &it.ports);
+    let unknown = exposed.find(|it| spec.port_named(&it.name).is_none());
+    unknown.map_or(Ok(()), |port| {
+        let message = format!(
+            "must be `main` or a name in `ports`, but is '{}'",
+            port.name
+        );
+        Err(Invalid::new("spec.expose.ports[].name", message))
     })
 }
 

@@ -15,10 +15,7 @@ use k8s_openapi::{
             SecurityContext, TopologySpreadConstraint, Volume, VolumeMount,
         },
     },
-    apimachinery::pkg::{
-        api::resource::Quantity,
-        apis::meta::v1::{LabelSelector, ObjectMeta},
-    },
+    apimachinery::pkg::{api::resource::Quantity, apis::meta::v1::LabelSelector},
 };
 use orlop_crds::{
     pod::{PodOptions, Resources},
@@ -170,11 +167,7 @@ impl DataNodes<'_> {
         let scheduling = pods::options(self.pods);
         let spread = self.spread.clone();
         PodTemplateSpec {
-            metadata: Some(ObjectMeta {
-                labels: Some(pod_labels),
-                annotations: Some(annotations),
-                ..ObjectMeta::default()
-            }),
+            metadata: Some(pods::metadata(self.pods, pod_labels, annotations)),
             spec: Some(PodSpec {
                 enable_service_links: Some(false),
                 automount_service_account_token: Some(false),

@@ -6,7 +6,11 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 
-use crate::{Kind, Object, Observed, engine::diff, kube::labels};
+use crate::{
+    Kind, Object, Observed,
+    engine::diff,
+    kube::{diagnosis, labels},
+};
 
 /// Version of how the objects of a tier are built.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,7 +58,10 @@ pub(crate) fn choose<T>(
     as_existing: impl FnOnce(&T, Rendering) -> T,
     stateful_sets: impl Fn(&T) -> Vec<StatefulSet>,
 ) -> T {
-    let Some(existing) = Rendering::of_tier(observed) else {
+    // The default image of an earlier installation may not exist, and no running pod is lost.
+    let pods = || observed.pods.iter();
+    let needs_image = pods().any(diagnosis::lacks_image) && !pods().any(diagnosis::is_ready);
+    let Some(existing) = Rendering::of_tier(observed).filter(|_| !needs_image) else {
         return newest;
     };
     let unchanged = as_existing(&newest, existing);
@@ -85,7 +92,7 @@ fn keeps_pods(wanted: &StatefulSet, observed: &Observed) -> bool {
     let wanted = Object::from(wanted.clone());
     let live = observed.get(Kind::StatefulSet, &wanted.name().name);
     // The write of a template that cannot be serialised reports the error.
-    live.is_none_or(|live| diff::keeps_pod_template(wanted, live).unwrap_or(false))
+    live.is_none_or(|live| diff::keeps_pod_template(wanted, live, observed).unwrap_or(false))
 }
 
 #[cfg(test)]

@@ -7,7 +7,11 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::PodSpec};
 
-use crate::{Kind, Object, Observed, Write, Writes, engine::diff, kube::diagnosis};
+use crate::{
+    Kind, Object, Observed, Write, Writes,
+    engine::diff,
+    kube::{diagnosis, labels},
+};
 
 /// Nodes whose pods must be replaced.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -58,24 +62,31 @@ fn restarted_pod(write: &Write, observed: &Observed) -> Option<String> {
         return None;
     };
     // The write of a template that cannot be serialised reports the error.
-    let has_fields = diff::keeps_pod_template(object.clone(), live).unwrap_or(false);
+    let has_fields = diff::has_pod_template(object.clone(), live).unwrap_or(false);
     (!has_fields || options(desired) != options(existing)).then(|| pod_name(desired))
 }
 
 /// Number of each kind of optional settings. The comparison of fields misses a removed one.
-fn options(set: &StatefulSet) -> Option<[usize; 5]> {
+fn options(set: &StatefulSet) -> Option<[usize; 7]> {
+    let template = &set.spec.as_ref()?.template;
+    let annotations = template.metadata.as_ref()?.annotations.as_ref();
     let PodSpec {
         node_selector,
         tolerations,
         image_pull_secrets,
+        priority_class_name,
         containers,
         ..
-    } = set.spec.as_ref()?.template.spec.as_ref()?;
+    } = template.spec.as_ref()?;
     let resources = containers.first()?.resources.as_ref();
     Some([
         node_selector.iter().flatten().count(),
         tolerations.iter().flatten().count(),
         image_pull_secrets.iter().flatten().count(),
+        priority_class_name.iter().count(),
+        annotations
+            .is_some_and(|all| all.contains_key(labels::DECLARED))
+            .into(),
         resources
             .iter()
             .flat_map(|it| &it.requests)

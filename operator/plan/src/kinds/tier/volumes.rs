@@ -262,10 +262,11 @@ impl Volumes {
     }
 }
 
-/// The claim of a backup server has a role, and another size.
+/// The claim of a backup server has another size.
 fn of_nodes(observed: &Observed) -> impl Iterator<Item = &PersistentVolumeClaim> {
     let claims = observed.claims.iter();
-    claims.filter(|claim| metadata::label(&claim.metadata, labels::ROLE).is_none())
+    claims
+        .filter(|claim| metadata::label(&claim.metadata, labels::ROLE) != Some(labels::BACKUP_ROLE))
 }
 
 fn templates(observed: &Observed) -> impl Iterator<Item = Storage> {

@@ -5,10 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use k8s_openapi::{
-    api::core::v1::{Container, ContainerPort, EnvVar, PodSpec, PodTemplateSpec},
-    apimachinery::pkg::apis::meta::v1::ObjectMeta,
-};
+use k8s_openapi::api::core::v1::{Container, ContainerPort, EnvVar, PodSpec, PodTemplateSpec};
 use orlop_contract::{
     HEALTH_PORT,
     queue::{self, ATTEMPTS_MAX},
@@ -48,14 +45,13 @@ pub(super) fn template(
 ) -> Result<PodTemplateSpec, serde_json::Error> {
     let mut labels = pool.identity.labels();
     labels.insert(labels::REVISION.to_owned(), revision.to_string());
-    let (container, bindings, annotations) = match &pool.consumer {
+    let (container, bindings, annotation) = match &pool.consumer {
         Consumer::Runtime(handler) => {
             let config = serde_json::to_string(&config(pool, handler, queue))?;
-            let annotations = [(labels::WORKER_CONFIG.to_owned(), config)].into();
             (
                 runtime_container(pool),
                 runtime_bindings(pool, &labels),
-                Some(annotations),
+                Some((labels::WORKER_CONFIG.to_owned(), config)),
             )
         }
         Consumer::Own(own) => (own_container(pool, own), own_bindings(pool, own), None),
@@ -69,11 +65,7 @@ pub(super) fn template(
     };
     let grace = i64::try_from(build::stop_secs(pool)).unwrap_or(i64::MAX);
     let mut template = PodTemplateSpec {
-        metadata: Some(ObjectMeta {
-            labels: Some(labels),
-            annotations,
-            ..ObjectMeta::default()
-        }),
+        metadata: Some(pods::metadata(&pool.program.pods, labels, annotation)),
         spec: Some(PodSpec {
             termination_grace_period_seconds: Some(grace),
             topology_spread_constraints: Some(pods::spread(&pool.identity.selector())),

@@ -118,9 +118,8 @@ impl<'a> Stored<'a> {
     /// This revision with the values that have changed since the faulty one. A value that was deleted
     /// stays as in the revision that serves. `None` if a copy is lost.
     fn with_changed_values(&self, faulty: &Self, serving: Option<&Self>) -> Option<Renewal> {
-        let (mut copies, mut values) = (Copies::default(), BTreeMap::new());
-        let mut renamed = BTreeMap::new();
-        for (source, old_copy) in self.copies.with_sources() {
+        let mut values = BTreeMap::new();
+        for (source, _) in self.copies.with_sources() {
             let mut own = self.values(&source)?;
             let faulty = faulty.values(&source)?;
             let current = self.current(&source).unwrap_or_default();
@@ -132,10 +131,12 @@ impl<'a> Stored<'a> {
                 &mut own.bytes,
                 [&faulty.bytes, &current.bytes, &serving.bytes],
             );
-            let copy = copies.add(self.owner, &source, &own);
-            renamed.insert(old_copy.name, copy.name.clone());
-            values.insert(copy, own);
+            values.insert(source, own);
         }
+        let copies = Copies::of(self.owner, &self.spec, &values, self.observed);
+        let values = copies.contents(values);
+        let names = self.copies.objects().zip(copies.objects());
+        let mut renamed: BTreeMap<_, _> = names.map(|(old, new)| (old.name, new.name)).collect();
         if copies == self.copies {
             return Some(Renewal {
                 instead: Revision::parse(&self.revision)?,

@@ -6,7 +6,7 @@ use k8s_openapi::{
         apps::v1::{Deployment, DeploymentSpec},
         core::v1::{Container, ContainerPort, PodSpec, PodTemplateSpec, SecurityContext},
     },
-    apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta},
+    apimachinery::pkg::apis::meta::v1::LabelSelector,
 };
 use orlop_contract::kafka::{AGENT_PORT, AGENT_ROLE, TOKEN_KEY, TOKEN_VARIABLE};
 use orlop_crds::{
@@ -62,11 +62,11 @@ pub(super) fn objects(broker: &ValidatedBroker, image: &str, config: String) -> 
             },
             strategy: Some(pods::surge_one()),
             template: PodTemplateSpec {
-                metadata: Some(ObjectMeta {
-                    labels: Some(pod_labels),
-                    annotations: Some([(labels::CONFIG.to_owned(), config)].into()),
-                    ..ObjectMeta::default()
-                }),
+                metadata: Some(pods::metadata(
+                    &broker.pods,
+                    pod_labels,
+                    [(labels::CONFIG.to_owned(), config)],
+                )),
                 spec: Some(pod),
             },
             ..DeploymentSpec::default()

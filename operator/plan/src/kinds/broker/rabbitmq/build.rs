@@ -110,7 +110,8 @@ impl Builder<'_> {
     /// come first.
     pub(super) fn objects(&self, members: u8) -> Vec<Object> {
         let tier = &self.nodes.tier;
-        let files = config::files(&self.nodes.with_reached_disk(self.observed), members);
+        let nodes = self.nodes.with_reached_disk(self.observed);
+        let files = config::files(&nodes, members, self.observed.cluster.is_ipv6);
         let config_map = |index| ConfigMap {
             metadata: tier.metadata(self.config_name(index)),
             data: Some(files.clone()),
@@ -182,8 +183,9 @@ impl Builder<'_> {
 
     fn node(&self, index: u8) -> DataNodes<'_> {
         let definitions = self.nodes.tier.object_name("definitions");
+        let on_ipv6 = self.observed.cluster.is_ipv6.then(on_ipv6);
         DataNodes {
-            env: env(self.nodes),
+            env: [env(self.nodes), on_ipv6.unwrap_or_default()].concat(),
             data_path: DATA_PATH,
             mounted: vec![
                 Mounted::config_map(self.config_name(index), CONFIG_PATH),
@@ -232,6 +234,16 @@ impl Builder<'_> {
             status: None,
         }
     }
+}
+
+/// Erlang connects its nodes by one family of addresses: <https://www.rabbitmq.com/docs/networking#distribution-ipv6>.
+fn on_ipv6() -> Vec<EnvVar> {
+    let arguments = "-proto_dist inet6_tcp";
+    vec![
+        variable("ERL_INETRC", format!("{CONFIG_PATH}/{}", config::RESOLVER)),
+        variable("RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", arguments),
+        variable("RABBITMQ_CTL_ERL_ARGS", arguments),
+    ]
 }
 
 fn env(nodes: &Nodes) -> Vec<EnvVar> {

@@ -22,6 +22,8 @@ pub(super) const DEFINITIONS: &str = "definitions.json";
 pub(super) const CONF: &str = "rabbitmq.conf";
 pub(super) const ADVANCED: &str = "advanced.config";
 pub(super) const PLUGINS: &str = "enabled_plugins";
+/// Makes Erlang look up the IPv6 addresses of names.
+pub(super) const RESOLVER: &str = "erl_inetrc";
 
 /// Interval of the queue statistics. Worker pools scale by them within a few seconds.
 const STATISTICS_MILLIS: u32 = 1_000;
@@ -44,19 +46,25 @@ deprecated_features.permit.transient_nonexcl_queues = true
 quorum_queue.property_equivalence.relaxed_checks_on_redeclaration = true
 ";
 
+/// AMQP listens on both families by default, but the HTTP interfaces may not.
+const ON_IPV6: &str = "management.tcp.ip = ::\nprometheus.tcp.ip = ::\n";
+
 /// Configuration files by name. They contain no secrets. `members` is the number of nodes that exist.
-pub(super) fn files(nodes: &Nodes, members: u8) -> BTreeMap<String, String> {
-    BTreeMap::from([
+pub(super) fn files(nodes: &Nodes, members: u8, is_ipv6: bool) -> BTreeMap<String, String> {
+    let listeners = if is_ipv6 { ON_IPV6 } else { "" };
+    let resolver = is_ipv6.then(|| (RESOLVER.to_owned(), "{inet6, true}.\n".to_owned()));
+    let files = [
         (
             CONF.to_owned(),
-            conf(nodes) + FOR_CLIENTS + &cluster(nodes, members),
+            conf(nodes) + FOR_CLIENTS + listeners + &cluster(nodes, members),
         ),
         (ADVANCED.to_owned(), advanced(nodes)),
         (
             PLUGINS.to_owned(),
             "[rabbitmq_management,rabbitmq_prometheus].\n".to_owned(),
         ),
-    ])
+    ];
+    files.into_iter().chain(resolver).collect()
 }
 
 /// How a node with an empty volume finds the others. A node with data knows them.
@@ -254,7 +262,7 @@ mod tests {
             ("1Ti", "16Gi", 512 * MEBI),
         ] {
             let broker = broker(storage, memory);
-            let files = files(broker.nodes().unwrap(), 1);
+            let files = files(broker.nodes().unwrap(), 1, false);
             let advanced = &files[ADVANCED];
             for key in ["quorum_wal_max_size_bytes", "wal_max_size_bytes"] {
                 let setting = format!("{{{key}, {log}}}");

@@ -174,10 +174,11 @@ fn template(platform: &ValidatedPlatform, job: &ValidatedJob, users: &Users) -> 
         ..pods::container()
     };
     let mut template = PodTemplateSpec {
-        metadata: Some(ObjectMeta {
-            labels: Some(labels_of(platform, job)),
-            ..ObjectMeta::default()
-        }),
+        metadata: Some(pods::metadata(
+            &options.pods,
+            labels_of(platform, job),
+            None,
+        )),
         spec: Some(PodSpec {
             // Each attempt has its own pod, which keeps its log.
             restart_policy: Some("Never".to_owned()),

@@ -38,14 +38,16 @@ const MAIN: &str = "nginx.conf";
 /// File that each server includes. An application can have hundreds of servers.
 const DIRECT_REQUESTS: &str = "direct-requests.conf";
 
-/// The files of the configuration by their names.
+/// The files of the configuration by their names. `has_ipv6`: whether nginx also listens on IPv6. It
+/// would not start with that on a kernel without IPv6.
 pub(super) fn files(
     platform: &ValidatedPlatform,
     routed: &[Routed<'_>],
     edge: &Edge,
+    has_ipv6: bool,
 ) -> BTreeMap<String, String> {
     BTreeMap::from([
-        (MAIN.to_owned(), config(platform, routed, edge)),
+        (MAIN.to_owned(), config(platform, routed, edge, has_ipv6)),
         (DIRECT_REQUESTS.to_owned(), headers::for_direct_requests()),
     ])
 }
@@ -65,7 +67,12 @@ pub(super) fn has_certificates(files: &BTreeMap<String, String>) -> bool {
     files.get(MAIN).is_some_and(|text| text.contains(TLS_DIR))
 }
 
-fn config(platform: &ValidatedPlatform, routed: &[Routed<'_>], edge: &Edge) -> String {
+fn config(
+    platform: &ValidatedPlatform,
+    routed: &[Routed<'_>],
+    edge: &Edge,
+    has_ipv6: bool,
+) -> String {
     let policies = CorsPolicies::new(routed, edge);
     let mut text = HEAD.to_owned();
     text += &log::directives(&platform.name, edge);
@@ -75,9 +82,9 @@ fn config(platform: &ValidatedPlatform, routed: &[Routed<'_>], edge: &Edge) -> S
     text += &rates::directives(routed);
     text += "\n";
     text += &upstreams::upstreams(platform, routed);
-    text += &health();
+    text += &health(has_ipv6);
     for server in servers(routed, &edge.tls) {
-        text += &server.block(&policies);
+        text += &server.block(&policies, has_ipv6);
     }
     text + "}\n"
 }
@@ -98,12 +105,19 @@ fn argument(text: &str) -> String {
     format!("\"{text}\"")
 }
 
-fn health() -> String {
+/// The directives for a port. `options` starts with a space.
+fn listen(port: i32, options: &str, has_ipv6: bool) -> Vec<String> {
+    let addresses = [""].into_iter().chain(has_ipv6.then_some("[::]:"));
+    let directive = |address| format!("listen {address}{port}{options};");
+    addresses.map(directive).collect()
+}
+
+fn health(has_ipv6: bool) -> String {
+    let listen = lines("        ", listen(HEALTH_PORT, "", has_ipv6));
     format!(
         r#"
     server {{
-        listen {HEALTH_PORT};
-        access_log off;
+{listen}        access_log off;
         location = /healthz {{ return 200 "ok\n"; }}
         location = /status {{ stub_status; }}
         location / {{ return 404; }}

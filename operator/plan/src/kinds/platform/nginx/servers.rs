@@ -68,20 +68,20 @@ impl<'a> Server<'a> {
         self.certificate == other.certificate && routes.eq(others)
     }
 
-    pub(super) fn block(&self, policies: &CorsPolicies<'_>) -> String {
+    pub(super) fn block(&self, policies: &CorsPolicies<'_>, has_ipv6: bool) -> String {
         let default = if self.is_default {
             " default_server"
         } else {
             ""
         };
-        let mut directives = vec![format!("listen {PORT}{default};")];
+        let mut directives = super::listen(PORT, default, has_ipv6);
         if !self.hosts.is_empty() {
             let hosts: Vec<_> = self.hosts.iter().map(|host| argument(host)).collect();
             directives.push(format!("server_name {};", hosts.join(" ")));
         }
         if let Some(secret) = self.certificate {
             let file = |name: &str| argument(&format!("{TLS_DIR}/{secret}/{name}"));
-            directives.push(format!("listen {TLS_PORT} ssl{default};"));
+            directives.extend(super::listen(TLS_PORT, &format!(" ssl{default}"), has_ipv6));
             directives.push(format!("ssl_certificate {};", file("tls.crt")));
             directives.push(format!("ssl_certificate_key {};", file("tls.key")));
         }
