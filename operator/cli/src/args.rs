@@ -12,7 +12,7 @@ Exit codes:
   2  the command line is wrong, or does not fit the state of the cluster
   3  a manifest is not valid
   4  an application is not ready, was not ready in time, a revision is held back, or a run,
-     a backup or a restore has failed
+     a backup or a restore has failed, or `doctor` has found a problem
 `plan` has its own exit codes.";
 
 const PLAN_HELP: &str = "\
@@ -75,6 +75,8 @@ pub(crate) struct Connection {
 
 #[derive(Subcommand)]
 pub(crate) enum Verb {
+    /// Check a cluster before and after the installation of Orlop, and show the fix for each finding
+    Doctor(crate::doctor::Args),
     /// Write a first manifest with comments
     Init(Init),
     /// Validate a manifest and print the objects that the operator creates, without a cluster
