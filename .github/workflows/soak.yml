@@ -21,6 +21,7 @@ jobs:
         - brokers
         - cache
         - cache-faults
+        - clusters
         - complete
         - database
         - delivery

@@ -1,5 +1,6 @@
 //! `cargo xtask soak NAME`: runs the tests for which `test` has no time, and tests with larger numbers.
 
+mod clusters;
 mod coverage;
 mod laptop;
 mod variants;
@@ -29,7 +30,7 @@ pub(crate) const VERB: Verb = Verb {
     name: "soak",
     about: "Run tests with large numbers, for minutes or hours",
     help: Some(Help {
-        usage: "<NAME> [--from COMMIT]",
+        usage: "<NAME> [--from COMMIT] [--like CONDITION]",
         arguments: &[
             (
                 "api",
@@ -46,6 +47,10 @@ pub(crate) const VERB: Verb = Verb {
             (
                 "cache-faults",
                 "Caches with killed primaries, a cut zone, an endless script and full shards",
+            ),
+            (
+                "clusters",
+                "One node, Kubernetes 1.33, assigned users, IPv6 and other clusters; replaces the local one",
             ),
             (
                 "complete",
@@ -106,37 +111,48 @@ pub(crate) const VERB: Verb = Verb {
                 "--from COMMIT",
                 "For upgrade: only from this released commit",
             ),
+            ("--like CONDITION", "For clusters: only with this condition"),
         ],
     }),
     run: |parser| {
-        let (kind, commits) = parse(parser)?;
+        let (kind, cases) = parse(parser)?;
         Ok(match kind {
             Kind::Api => api::soak(),
             Kind::Cache => cache::soak(),
+            Kind::Clusters => clusters::soak(&cases),
             Kind::Laptop => laptop::soak(),
             Kind::Tests(soak) => run(soak, "", soak.prepare),
-            Kind::Upgrade => upgrade(&commits),
+            Kind::Upgrade => upgrade(&cases),
         }?)
     },
 };
 
-/// The soak, and the commits from which an upgrade starts.
+/// The soak, and its cases: the commits from which an upgrade starts, or the conditions of clusters.
 fn parse(mut parser: Parser) -> Result<(Kind, Vec<&'static str>), Error> {
-    let (mut kind, mut from) = (None, None);
+    let (mut kind, mut from, mut like) = (None, None, None);
     while let Some(argument) = parser.next()? {
         match argument {
             Arg::Long("from") => {
                 let commits = released::COMMITS.map(|commit| (commit, commit));
                 from = Some(choose(&parser.value()?, &commits)?);
             }
+            Arg::Long("like") => {
+                like = Some(choose(
+                    &parser.value()?,
+                    &clusters::CONDITIONS.map(|it| (it, it)),
+                )?);
+            }
             Arg::Value(name) if kind.is_none() => kind = Some(choose(&name, &SOAKS)?),
             other => return Err(other.unexpected()),
         }
     }
-    match (kind.ok_or("missing argument <NAME>")?, from) {
-        (kind, None) => Ok((kind, released::COMMITS.into())),
-        (Kind::Upgrade, Some(commit)) => Ok((Kind::Upgrade, vec![commit])),
-        _ => Err("only `upgrade` takes --from".into()),
+    match (kind.ok_or("missing argument <NAME>")?, from, like) {
+        (Kind::Clusters, None, None) => Ok((Kind::Clusters, clusters::CONDITIONS.into())),
+        (kind, None, None) => Ok((kind, released::COMMITS.into())),
+        (kind @ Kind::Upgrade, Some(case), None) | (kind @ Kind::Clusters, None, Some(case)) => {
+            Ok((kind, vec![case]))
+        }
+        _ => Err("only `upgrade` takes --from, and only `clusters` takes --like".into()),
     }
 }
 
@@ -144,6 +160,7 @@ fn parse(mut parser: Parser) -> Result<(Kind, Vec<&'static str>), Error> {
 enum Kind {
     Api,
     Cache,
+    Clusters,
     Laptop,
     Tests(&'static Soak),
     Upgrade,
@@ -167,11 +184,12 @@ struct Soak {
 
 type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
 
-const SOAKS: [(&str, Kind); 20] = [
+const SOAKS: [(&str, Kind); 21] = [
     ("api", Kind::Api),
     ("brokers", Kind::Tests(&BROKERS)),
     ("cache", Kind::Cache),
     ("cache-faults", Kind::Tests(&CACHE_FAULTS)),
+    ("clusters", Kind::Clusters),
     ("complete", Kind::Tests(&COMPLETE)),
     ("database", Kind::Tests(&DATABASE)),
     ("delivery", Kind::Tests(&DELIVERY)),

@@ -192,7 +192,7 @@ impl Cluster {
 
     /// Address of the control plane, which runs on this machine.
     pub fn address(&self) -> Result<IpAddr> {
-        let host = &self.host;
+        let host = self.host.trim_matches(['[', ']']);
         host.parse()
             .with_context(|| format!("the API server's host '{host}' is not an address"))
     }

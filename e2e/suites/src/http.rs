@@ -58,7 +58,15 @@ pub async fn send(address: SocketAddr, request: Request<String>) -> Result<Respo
 pub(crate) type Connection = SendRequest<Full<Bytes>>;
 
 pub(crate) async fn connect(address: SocketAddr) -> Result<Connection> {
-    connect_from(TcpSocket::new_v4()?, address).await
+    connect_from(socket_for(address)?, address).await
+}
+
+/// A socket with the family of the address.
+pub(crate) fn socket_for(address: SocketAddr) -> std::io::Result<TcpSocket> {
+    match address {
+        SocketAddr::V4(_) => TcpSocket::new_v4(),
+        SocketAddr::V6(_) => TcpSocket::new_v6(),
+    }
 }
 
 /// Connects over a socket that may be bound to a port.

@@ -67,6 +67,7 @@ pub use readiness::{Readiness, ensure_explained, readiness, ready_object, wait_f
 pub use registry::EmptyRegistry;
 pub use release_target::ReleaseTarget;
 pub use shop::{Shop, Visits};
+pub use zones::ZONE;
 
 /// Absolute path of a file or folder of the repository.
 #[must_use]

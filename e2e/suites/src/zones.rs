@@ -8,7 +8,8 @@ use kube::{Api, ResourceExt as _, api::ListParams};
 
 use crate::TestNamespace;
 
-const ZONE: &str = "topology.kubernetes.io/zone";
+/// Label of a node with its zone.
+pub const ZONE: &str = "topology.kubernetes.io/zone";
 
 impl TestNamespace {
     /// Zones of the pods in this namespace, by the pods' names.

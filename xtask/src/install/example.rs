@@ -6,7 +6,6 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
-use super::registry;
 use super::release::prepare_namespace;
 use super::tools::Tools;
 use crate::command;
@@ -66,6 +65,23 @@ impl Example {
         &self.manifests
     }
 
+    /// The manifests with the names that the repository's images have in the registry.
+    pub(super) fn with_images_of(&self, images: &[Image], registry: &str) -> String {
+        images.iter().flat_map(|image| &image.aliases).fold(
+            self.manifests.clone(),
+            |text, alias| {
+                text.replace(
+                    &format!("{LOCAL_REGISTRY}/{alias}"),
+                    &format!("{registry}/{alias}"),
+                )
+            },
+        )
+    }
+
+    pub(super) fn namespaces(&self) -> impl Iterator<Item = &str> {
+        self.applications.iter().map(|it| it.namespace.as_str())
+    }
+
     fn parse(manifests: String) -> Result<Self> {
         let documents: Vec<Value> =
             serde_saphyr::from_multiple(&manifests).context("failed to parse the YAML")?;
@@ -82,7 +98,7 @@ impl Example {
         &self,
         tools: &Tools<'_>,
         target: &Target,
-        images: &[Image],
+        manifests: &str,
         progress: Progress,
     ) -> Result<String> {
         if matches!(target, Target::Local { .. }) {
@@ -90,7 +106,6 @@ impl Example {
                 prepare_namespace(tools, &application.namespace)?;
             }
         }
-        let manifests = with_images_of(&self.manifests, images, registry(target));
         let mut apply = tools.kubectl();
         apply.args([
             "apply",
@@ -100,7 +115,7 @@ impl Example {
             "--field-manager=orlop-cli",
             "--filename=-",
         ]);
-        command::output_with_input(&mut apply, &manifests, KUBECTL_LIMIT)?;
+        command::output_with_input(&mut apply, manifests, KUBECTL_LIMIT)?;
         let mut addresses = Vec::new();
         for application in &self.applications {
             let name = format!("wait for {}", application.name);
@@ -192,19 +207,6 @@ fn url(ip: &str, port: &str) -> String {
     }
 }
 
-/// Replaces the names of the repository's images by their names in the registry.
-fn with_images_of(manifests: &str, images: &[Image], registry: &str) -> String {
-    images
-        .iter()
-        .flat_map(|image| &image.aliases)
-        .fold(manifests.to_owned(), |text, alias| {
-            text.replace(
-                &format!("{LOCAL_REGISTRY}/{alias}"),
-                &format!("{registry}/{alias}"),
-            )
-        })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -246,7 +248,9 @@ mod tests {
             archive: "page.tar".into(),
             packages: Vec::new(),
         };
-        let text = with_images_of(MANIFESTS, &[image], "registry.example");
+        let text = Example::parse(MANIFESTS.into())
+            .unwrap()
+            .with_images_of(&[image], "registry.example");
         assert!(text.contains("'registry.example/page:1'"), "{text}");
         assert!(text.contains("'acme/page:1'"), "{text}");
         assert!(!text.contains("orlop.dev/page"), "{text}");

@@ -4,9 +4,10 @@ mod example;
 mod release;
 mod tools;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
+use serde_json::json;
 
-use crate::cluster::Layout;
+use crate::cluster::{self, Layout, Registry};
 use crate::images::{self, Image, LOCAL_REGISTRY};
 use crate::progress::Progress;
 use crate::target::{Store, Target};
@@ -17,12 +18,16 @@ use tools::Tools;
 
 /// The namespace of the operator.
 const NAMESPACE: &str = "orlop-system";
+/// The Secret with the credentials of the local Kubernetes' private registry.
+const PULL_SECRET: &str = "orlop-registry";
 
 /// An installation that only lacks its images.
 pub(crate) struct Installation<'a> {
     target: &'a Target,
     tools: Tools<'a>,
     release: Release<'a>,
+    /// The registry of a local Kubernetes that imitates a private one.
+    private: Option<Registry>,
     progress: Progress,
 }
 
@@ -40,6 +45,7 @@ impl<'a> Installation<'a> {
         let tools = Tools::new(layout, target, progress)?;
         let release = Release::prepare(layout.source(), &tools, values, progress)?;
         Ok(Self {
+            private: cluster::registry(layout).filter(|_| tools.are_local()),
             target,
             tools,
             release,
@@ -63,10 +69,22 @@ impl<'a> Installation<'a> {
             target,
             tools,
             release,
+            private,
             progress,
         } = self;
-        release.install(tools, images, registry(target), *progress)?;
-        let addresses = example.start(tools, target, images, *progress)?;
+        let registry = private
+            .as_ref()
+            .map_or_else(|| registry(target), |it| &it.address);
+        let mut pull_secrets = Vec::new();
+        if let Some(private) = private {
+            for namespace in example.namespaces().chain([NAMESPACE]) {
+                create_pull_secret(tools, namespace, private)?;
+            }
+            pull_secrets.push(PULL_SECRET);
+        }
+        release.install(tools, images, (registry, &pull_secrets), *progress)?;
+        let manifests = example.with_images_of(images, registry);
+        let addresses = example.start(tools, target, &manifests, *progress)?;
         let missing: Vec<_> = images::of_operator()
             .filter(|name| !images.iter().any(|image| image.name == *name))
             .collect();
@@ -79,6 +97,21 @@ impl<'a> Installation<'a> {
         }
         Ok(addresses)
     }
+}
+
+fn create_pull_secret(tools: &Tools<'_>, namespace: &str, registry: &Registry) -> Result<()> {
+    release::prepare_namespace(tools, namespace)?;
+    let file = &registry.auth_file;
+    let credentials = std::fs::read_to_string(file)
+        .with_context(|| format!("failed to read {}", file.display()))?;
+    let secret = json!({
+        "apiVersion": "v1",
+        "kind": "Secret",
+        "metadata": { "name": PULL_SECRET, "namespace": namespace },
+        "type": "kubernetes.io/dockerconfigjson",
+        "stringData": { ".dockerconfigjson": credentials },
+    });
+    release::apply(tools, &secret)
 }
 
 /// The registry from which the target's nodes get images.

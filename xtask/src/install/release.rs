@@ -81,7 +81,7 @@ impl<'a> Release<'a> {
         &self,
         tools: &Tools<'_>,
         images: &[Image],
-        registry: &str,
+        (registry, pull_secrets): (&str, &[&str]),
         progress: Progress,
     ) -> Result<()> {
         let references: serde_json::Map<_, _> = of_chart(images)
@@ -89,6 +89,9 @@ impl<'a> Release<'a> {
             .map(|image| (key(&image.name), image.reference(registry).into()))
             .collect();
         let mut own = json!({ "images": references });
+        if !pull_secrets.is_empty() {
+            own["images"]["pullSecrets"] = json!(pull_secrets);
+        }
         progress.step("install the chart", || {
             prepare_namespace(tools, NAMESPACE)?;
             let mut helm = self.upgrade(tools);
@@ -129,6 +132,10 @@ pub(super) fn prepare_namespace(tools: &Tools<'_>, name: &str) -> Result<()> {
             "labels": { "pod-security.kubernetes.io/enforce": "restricted" },
         },
     });
+    apply(tools, &namespace)
+}
+
+pub(super) fn apply(tools: &Tools<'_>, object: &Value) -> Result<()> {
     let mut kubectl = tools.kubectl();
     kubectl.args([
         "apply",
@@ -137,7 +144,7 @@ pub(super) fn prepare_namespace(tools: &Tools<'_>, name: &str) -> Result<()> {
         "--field-manager=orlop-xtask",
         "--filename=-",
     ]);
-    command::output_with_input(&mut kubectl, &namespace.to_string(), KUBECTL_LIMIT).map(drop)
+    command::output_with_input(&mut kubectl, &object.to_string(), KUBECTL_LIMIT).map(drop)
 }
 
 /// Removes the release's Secret of a killed helm. Helm would refuse every later upgrade because another

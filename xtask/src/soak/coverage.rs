@@ -37,6 +37,7 @@ fn selectors(soaks: &[String]) -> Vec<&'static str> {
         match kind {
             Kind::Api | Kind::Cache | Kind::Laptop => None,
             Kind::Tests(soak) => Some(soak),
+            Kind::Clusters => Some(&super::clusters::CLUSTERS),
             Kind::Upgrade => Some(&UPGRADE),
         }
     });

@@ -111,7 +111,11 @@ impl Database {
             .context("the URI has no host")?;
         let service = host.split('.').next().unwrap_or(host);
         let address = self.namespace.service_ip(service).await?;
-        Ok(uri.replace(host, &address.to_string()).parse()?)
+        let address = match address {
+            std::net::IpAddr::V4(address) => address.to_string(),
+            std::net::IpAddr::V6(address) => format!("[{address}]"),
+        };
+        Ok(uri.replace(host, &address).parse()?)
     }
 
     /// Connects to the address in this entry of the binding, as soon as that works.

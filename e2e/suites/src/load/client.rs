@@ -3,7 +3,7 @@
 use std::{
     collections::VecDeque,
     io::ErrorKind,
-    net::{Ipv4Addr, SocketAddr},
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
     ops::Range,
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
@@ -147,10 +147,14 @@ impl Client {
         for _ in PORTS {
             let next = self.ports.fetch_add(1, Ordering::Relaxed);
             let port = PORTS.start + u16::try_from(next % PORTS.len())?;
-            let socket = TcpSocket::new_v4()?;
+            let socket = crate::http::socket_for(self.address)?;
+            let any = match self.address {
+                SocketAddr::V4(_) => IpAddr::from(Ipv4Addr::UNSPECIFIED),
+                SocketAddr::V6(_) => IpAddr::from(Ipv6Addr::UNSPECIFIED),
+            };
             // The kernel holds the port of a closed connection for a while.
             socket.set_reuseaddr(true)?;
-            match socket.bind((Ipv4Addr::UNSPECIFIED, port).into()) {
+            match socket.bind((any, port).into()) {
                 Err(error) if error.kind() == ErrorKind::AddrInUse => (),
                 bound => return Ok(bound.map(|()| socket)?),
             }

@@ -3,6 +3,7 @@
 mod brokers;
 mod caches;
 mod causes;
+mod clusters;
 mod databases;
 mod killed_operator;
 mod lost_zone;

@@ -25,6 +25,7 @@ mod logs;
 mod manifests;
 mod name_conflicts;
 mod operation;
+mod operator_rights;
 mod outage;
 mod own_consumers;
 mod plans;
