@@ -366,11 +366,25 @@ impl Comparison<'_> {
         let new = self.after.copies(self.after.last_revision());
         // A new reference is among the paths. Without one, the object was missing before.
         let is_spec_equal = causes.is_empty();
-        let changed = new
-            .iter()
-            .filter(|(source, copy)| old.get(*source).map_or(is_spec_equal, |old| old != *copy));
+        let changed = new.iter().filter(|(source, copy)| {
+            let differs = |old| old != *copy && !self.are_equal_secrets(old, copy);
+            old.get(*source).map_or(is_spec_equal, differs)
+        });
         causes.extend(changed.map(|(source, _)| format!("values of {source}")));
         causes
+    }
+
+    /// Copies of a Secret can have equal values under different names.
+    fn are_equal_secrets(&self, old: &Value, new: &Value) -> bool {
+        let data = |namespace: &Namespace, name: &Value| match namespace
+            .objects
+            .get(&ObjectName::new(Kind::Secret, name.as_str()?))?
+        {
+            Object::Secret(secret) => secret.data.clone(),
+            _ => None,
+        };
+        let old = data(self.observed, old);
+        old.is_some() && old == data(&self.forecasts.with.namespace, new)
     }
 
     fn data(&self) -> Data {

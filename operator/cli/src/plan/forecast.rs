@@ -281,7 +281,10 @@ impl Forecast {
         let mut unwatched = reconciler.unwatched(&observed);
         let objects = &self.namespace.objects;
         let missing = unwatched.iter().filter(|it| !objects.contains_key(it));
-        let missing = missing.cloned().collect();
+        let missing = missing
+            .filter(|it| !is_copy(it, &name.name))
+            .cloned()
+            .collect();
         unwatched.extend(reconciler.recorded_secrets());
         for name in reconciler.references().iter().chain(&unwatched) {
             if let Some(mut object) = objects.get(name).cloned() {
@@ -432,4 +435,13 @@ fn answered<T>(value: T, now: Timestamp) -> Snapshot<T> {
         answer: Some(Answer { at: now, value }),
         failure: None,
     }
+}
+
+/// The operator creates the copies `<owner>-<hash>` itself, so a user cannot lack one.
+fn is_copy(object: &ObjectName, owner: &str) -> bool {
+    let hash = object
+        .name
+        .strip_prefix(owner)
+        .and_then(|it| it.strip_prefix('-'));
+    hash.is_some_and(|it| it.len() == 16 && it.bytes().all(|byte| byte.is_ascii_hexdigit()))
 }

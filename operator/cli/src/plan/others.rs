@@ -70,6 +70,7 @@ pub(super) fn missing_namespace(name: &str) -> OtherObject {
 
 /// The object after the apply, if it can have an effect on the operator.
 pub(super) fn observed(placed: &Placed<'_>, dry_run: DryRun) -> anyhow::Result<Option<Object>> {
+    let is_new = matches!(dry_run, DryRun::Checked { live: None, .. });
     let mut kinds = OBSERVED.into_iter();
     let kind = kinds.find(|kind| placed.other.is_core(kind.as_str()));
     let (Some(kind), DryRun::Checked { stored, .. } | DryRun::Unchecked { stored, .. }) =
@@ -78,7 +79,11 @@ pub(super) fn observed(placed: &Placed<'_>, dry_run: DryRun) -> anyhow::Result<O
         return Ok(None);
     };
     let object = Object::from_value(kind, stored);
-    let object = object.with_context(|| format!("failed to read {}", placed.other.title()))?;
+    let mut object = object.with_context(|| format!("failed to read {}", placed.other.title()))?;
+    if is_new {
+        // Each dry run invents another one, and the name of a copy can depend on it.
+        object.metadata_mut().uid = None;
+    }
     Ok(Some(object))
 }
 

@@ -103,8 +103,18 @@ impl Sources {
 
     /// Objects to read for the plan: the sources, and the copies of Secrets. Copies of ConfigMaps
     /// are watched. During a hold an earlier revision serves, which may have other sources.
-    pub(crate) fn to_read(&self, record: &ReleaseRecord, observed: &Observed) -> Vec<ObjectName> {
+    pub(crate) fn to_read(
+        &self,
+        owner: &str,
+        record: &ReleaseRecord,
+        observed: &Observed,
+    ) -> Vec<ObjectName> {
         let mut names: Vec<_> = self.0.keys().cloned().collect();
+        names.extend(
+            self.0
+                .keys()
+                .filter_map(|source| copies::first_copy(owner, source)),
+        );
         let stored = observed.controller_revisions();
         for stored in stored.filter_map(StoredCopies::read) {
             for (source, copy) in stored.copies.with_sources() {
@@ -201,8 +211,8 @@ pub(crate) struct Configuration {
     pub(crate) copies: Copies,
     /// Values of the copies.
     values: BTreeMap<ObjectName, Values>,
-    /// Revision of the spec without the values.
-    spec: String,
+    /// The copies for the ControllerRevision. `None` if the pods read the objects themselves.
+    stored: Option<StoredCopies>,
     /// Fingerprint of the values that the pods read without copies.
     pub(crate) note: Option<String>,
     /// ConfigMaps, Secrets and keys that do not exist.
@@ -273,12 +283,12 @@ fn read(
         };
         return Ok((spec, configuration));
     }
-    let copies = Copies::of(owner, spec.as_str(), &values, observed);
-    let revision = copies.revision(spec.as_str());
+    let stored = Copies::of(owner, spec.as_str(), &values, observed);
+    let revision = stored.copies.revision(spec.as_str());
     let configuration = Configuration {
-        values: copies.contents(values),
-        copies,
-        spec: spec.to_string(),
+        values: stored.copies.contents(values),
+        copies: stored.copies.clone(),
+        stored: Some(stored),
         ..Configuration::default()
     };
     Ok((revision, configuration))
@@ -324,8 +334,8 @@ fn incomplete(
     if let Some((_, _, revision, stored)) = newest.filter(|_| declared.as_ref() != Some(&spec)) {
         // Its pods read the copies, so they miss nothing.
         let configuration = Configuration {
-            copies: stored.copies,
-            spec: stored.spec,
+            copies: stored.copies.clone(),
+            stored: Some(stored),
             ..Configuration::default()
         };
         return (revision, configuration);
@@ -365,10 +375,7 @@ impl Configuration {
 
     /// The copies for the ControllerRevision. `None` if the pods read the objects themselves.
     pub(crate) fn stored(&self) -> Option<StoredCopies> {
-        (self.copies != Copies::default()).then(|| StoredCopies {
-            spec: self.spec.clone(),
-            copies: self.copies.clone(),
-        })
+        self.stored.clone()
     }
 
     /// The copies that the pods of these templates read. A copy that was deleted is created again

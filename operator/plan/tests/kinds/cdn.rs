@@ -48,13 +48,15 @@ fn object(platform: &AppPlatform, kind: Kind) -> Value {
     object.to_value().unwrap()
 }
 
-/// Pod template of the API with this token in its Secret.
-fn api_pod(platform: &AppPlatform, token: &str) -> Value {
+/// Pod template of the API with this token in its Secret. `stored` has the revisions and copies of
+/// earlier tokens, and gets the new ones.
+fn api_pod(platform: &AppPlatform, token: &str, stored: &mut Vec<Object>) -> Value {
     let mut api: AppService = serde_json::from_value(object(platform, Kind::AppService)).unwrap();
     store(&mut api.metadata);
     let secret = json!({"metadata": {"name": "cdn"}, "data": {"url": "dXJs", "token": token}});
     let used = Reconciler::new(&api, &settings()).references();
     let observed = Observed {
+        children: stored.clone(),
         existing: used.iter().cloned().collect(),
         ready: used.into_iter().collect(),
         secrets: vec![serde_json::from_value(secret).unwrap()],
@@ -63,6 +65,10 @@ fn api_pod(platform: &AppPlatform, token: &str) -> Value {
     let mut writes = second_pass(&api, &observed).writes.into_iter();
     let template = writes.find_map(|write| match write {
         Write::Create(Object::Deployment(deployment)) => Some(deployment.spec?.template),
+        Write::Create(object) => {
+            stored.push(object);
+            None
+        }
         _ => None,
     });
     json!(template.unwrap())
@@ -113,7 +119,8 @@ fn a_change_of_times_and_keys_releases_no_revision() {
 #[test]
 fn the_endpoint_of_purges_is_a_copy_of_the_secret_that_belongs_to_the_revision() {
     let platform = with_api(&[json!({"ttl": "1m"}), purged("cdn")]);
-    let (first, second) = (api_pod(&platform, "YQ=="), api_pod(&platform, "Yg=="));
+    let mut stored = Vec::new();
+    let [first, second] = ["YQ==", "Yg=="].map(|token| api_pod(&platform, token, &mut stored));
     assert_ne!(first["metadata"]["labels"], second["metadata"]["labels"]);
     let env = first["spec"]["containers"][0]["env"].as_array().unwrap();
     for (name, key) in [("CDN_PURGE_URL", "url"), ("CDN_PURGE_TOKEN", "token")] {

@@ -100,30 +100,58 @@ fn a_changed_value_is_a_new_revision() {
 }
 
 #[test]
-fn the_name_of_a_copy_does_not_follow_from_the_values_of_its_secret() {
-    let with_uid = |uid: &str| {
+fn the_name_of_a_copy_cannot_be_computed_from_the_values_of_its_secret() {
+    let set_token = |simulation: &mut SimulatedPool, uid: &str, token: &str| {
         let mut access = secret("access", "token");
         access.metadata.uid = Some(uid.to_owned());
-        access
-    };
-    let start = |uid: &str| {
-        let mut simulation = pool();
-        set_level(&mut simulation, "info");
-        simulation.observed.secrets.push(with_uid(uid));
+        let data = access.data.get_or_insert_default();
+        data.insert("token".to_owned(), k8s_openapi::ByteString(token.into()));
+        let secrets = &mut simulation.observed.secrets;
+        secrets.retain(|it| it.metadata.name.as_deref() != Some("access"));
+        secrets.push(access);
         simulation.settle();
-        simulation
+        (simulation.active(), variable(simulation, "TOKEN"))
     };
-    let (mut one, other) = (start("one"), start("other"));
-    assert_ne!(variable(&one, "TOKEN"), variable(&other, "TOKEN"));
-    assert_ne!(one.active(), other.active());
+    let (mut one, mut other) = (pool(), pool());
+    set_level(&mut one, "info");
+    set_level(&mut other, "info");
+    // The first names are equal whatever the values, and later ones differ although the values are equal.
+    let first = set_token(&mut one, "one", "1111");
+    assert_eq!(first, set_token(&mut other, "other", "2222"));
+    let (second, of_other) = (
+        set_token(&mut one, "one", "3333"),
+        set_token(&mut other, "other", "3333"),
+    );
+    assert!(second.0 != first.0 && second.0 != of_other.0 && second.1 != of_other.1);
 
     // Tools that manage Secrets often delete and create them.
-    let active = one.active();
-    let secrets = &mut one.observed.secrets;
-    secrets.retain(|it| it.metadata.name.as_deref() != Some("access"));
-    secrets.push(with_uid("new"));
-    one.settle();
-    assert_eq!(one.active(), active);
+    assert_eq!(set_token(&mut one, "new", "3333"), second);
+    assert_eq!(set_token(&mut one, "new", "1111"), first);
+}
+
+#[test]
+fn a_deleted_first_copy_is_created_again_only_with_its_own_values() {
+    for is_changed in [false, true] {
+        let mut simulation = released("info");
+        let active = simulation.active();
+        simulation
+            .observed
+            .children
+            .retain(|it| it.kind() != Kind::Secret);
+        let mut secrets = simulation.observed.secrets.iter_mut();
+        let access = secrets.find(|it| it.metadata.name.as_deref() == Some("access"));
+        let token = access
+            .unwrap()
+            .data
+            .as_mut()
+            .unwrap()
+            .get_mut("token")
+            .unwrap();
+        token.0.extend(is_changed.then_some(b'x'));
+        simulation.settle();
+        assert_eq!(simulation.active() != active, is_changed);
+        assert_eq!(copies(&simulation, Kind::Secret), 1);
+    }
 }
 
 #[test]

@@ -66,7 +66,9 @@ impl Reconcile for AppService {
     }
 
     fn configuration(service: &ValidatedService, observed: &Observed) -> Vec<ObjectName> {
-        let mut names = service.sources.to_read(&service.record, observed);
+        let mut names = service
+            .sources
+            .to_read(&service.name, &service.record, observed);
         names.extend(service.mounter().claim_names(observed));
         names
     }

@@ -87,7 +87,9 @@ impl Reconcile for WorkerPool {
     }
 
     fn configuration(pool: &ValidatedPool, observed: &Observed) -> Vec<ObjectName> {
-        let mut names = pool.sources.to_read(&pool.record, observed);
+        let mut names = pool
+            .sources
+            .to_read(&pool.identity.name, &pool.record, observed);
         names.extend(pool.mounter().claim_names(observed));
         names
     }

@@ -4,6 +4,9 @@
 //! pods sees these names, and could try short passwords until the hash is equal. So the hash of a
 //! Secret also covers the Secret's UID, which is random, and which only readers of the Secret know.
 //!
+//! `orlop plan` and `orlop render` name revisions before their Secrets exist and have a UID. So the
+//! name of a Secret's first copy contains no values at all.
+//!
 //! A stored revision with equal values keeps its copies, whatever their names. So neither an upgrade
 //! nor a Secret that is created again releases a revision.
 
@@ -32,22 +35,47 @@ impl Copies {
     }
 
     /// The copies of these values for a revision of `spec`.
-    pub(super) fn of(owner: &str, spec: &str, values: &BySource, observed: &Observed) -> Self {
-        let new = Self::salted(owner, values, observed);
+    pub(super) fn of(
+        owner: &str,
+        spec: &str,
+        values: &BySource,
+        observed: &Observed,
+    ) -> StoredCopies {
+        let salted = Self::salted(owner, values, observed);
         let unsalted = Self::unsalted(owner, values);
-        let has_values = |stored: &Self| {
+        let fingerprint = Some(salted.fingerprint());
+        let has_values = |stored: &StoredCopies| {
             let is_equal = |(source, copy): (ObjectName, ObjectName)| {
                 let is_named = |it: &Self| it.name_of(source.kind, &source.name) == copy.name;
                 let content = || Values::of_copy(&copy, observed);
-                is_named(&new) || is_named(&unsalted) || content().as_ref() == values.get(&source)
+                is_named(&salted)
+                    || is_named(&unsalted)
+                    || content().as_ref() == values.get(&source)
             };
-            stored.0.keys().eq(new.0.keys()) && stored.with_sources().all(is_equal)
+            let copies = &stored.copies;
+            stored.values == fingerprint
+                || (copies.0.keys().eq(salted.0.keys()) && copies.with_sources().all(is_equal))
         };
-        let stored = observed.controller_revisions();
-        let stored = stored.filter_map(|it| Some((it.revision, StoredCopies::read(it)?)));
-        let equal = stored.filter(|(_, it)| it.spec == spec && has_values(&it.copies));
-        let newest = equal.max_by_key(|(ordinal, _)| *ordinal);
-        newest.map_or_else(|| new.clone(), |(_, stored)| stored.copies)
+        let mut stored = StoredCopies::all(observed).into_iter().rev();
+        if let Some(equal) = stored.find(|it| it.spec == spec && has_values(it)) {
+            return equal;
+        }
+        let mut copies = salted;
+        for (source, values) in values {
+            let first =
+                first_copy(owner, source).filter(|first| match Values::of_copy(first, observed) {
+                    Some(content) => content == *values,
+                    None => copy_names(source, observed).is_empty(),
+                });
+            copies
+                .0
+                .extend(first.map(|first| (source.to_string(), first.name)));
+        }
+        StoredCopies {
+            spec: spec.to_owned(),
+            copies,
+            values: fingerprint,
+        }
     }
 
     pub(super) fn salted(owner: &str, values: &BySource, observed: &Observed) -> Self {
@@ -107,11 +135,21 @@ pub(crate) struct StoredCopies {
     /// Revision of the spec without the values.
     pub(super) spec: String,
     pub(super) copies: Copies,
+    /// Fingerprint of the salted names. It identifies the values if a first copy was deleted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) values: Option<String>,
 }
 
 impl StoredCopies {
     /// Key in the data of the ControllerRevision.
     pub(crate) const KEY: &str = "configuration";
+
+    /// Those of all stored revisions, the oldest first.
+    fn all(observed: &Observed) -> Vec<Self> {
+        let mut stored: Vec<_> = observed.controller_revisions().collect();
+        stored.sort_by_key(|it| it.revision);
+        stored.into_iter().filter_map(Self::read).collect()
+    }
 
     pub(super) fn read(stored: &ControllerRevision) -> Option<Self> {
         let data = stored.data.as_ref()?.0.get(Self::KEY)?;
@@ -119,16 +157,23 @@ impl StoredCopies {
     }
 }
 
+/// Name of the first copy of a Secret. `None` for a ConfigMap.
+pub(super) fn first_copy(owner: &str, source: &ObjectName) -> Option<ObjectName> {
+    let name = format!("{owner}-{}", fingerprint(&json!([source.to_string()])));
+    (source.kind == Kind::Secret).then(|| ObjectName::new(Kind::Secret, &name))
+}
+
+/// The copies of a source that stored revisions read, the oldest first.
+fn copy_names(source: &ObjectName, observed: &Observed) -> Vec<String> {
+    let stored = StoredCopies::all(observed).into_iter();
+    stored
+        .filter_map(|mut it| it.copies.0.remove(&source.to_string()))
+        .collect()
+}
+
 /// The UID of a Secret. If it was deleted during a hold, that of its oldest copy.
 fn salt(source: &ObjectName, observed: &Observed) -> Option<String> {
-    let uid = |name: &str| observed.secret(name)?.metadata.uid.clone();
-    let of_copy = || {
-        let stored = observed.controller_revisions();
-        let stored = stored.filter_map(|it| Some((it.revision, StoredCopies::read(it)?)));
-        let uids = stored.filter_map(|(ordinal, it)| {
-            Some((ordinal, uid(it.copies.0.get(&source.to_string())?)?))
-        });
-        uids.min().map(|(_, uid)| uid)
-    };
+    let uid = |name: &String| observed.secret(name)?.metadata.uid.clone();
+    let of_copy = || copy_names(source, observed).iter().find_map(uid);
     (source.kind == Kind::Secret).then(|| uid(&source.name).or_else(of_copy))?
 }

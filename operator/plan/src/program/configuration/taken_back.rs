@@ -74,7 +74,7 @@ impl<'a> Stored<'a> {
             return None;
         };
         let (spec, copies) = match StoredCopies::read(stored) {
-            Some(StoredCopies { spec, copies }) => (spec, copies),
+            Some(StoredCopies { spec, copies, .. }) => (spec, copies),
             None => (revision.to_owned(), Copies::default()),
         };
         Some(Self {
@@ -133,7 +133,8 @@ impl<'a> Stored<'a> {
             );
             values.insert(source, own);
         }
-        let copies = Copies::of(self.owner, &self.spec, &values, self.observed);
+        let stored = Copies::of(self.owner, &self.spec, &values, self.observed);
+        let copies = stored.copies.clone();
         let values = copies.contents(values);
         let names = self.copies.objects().zip(copies.objects());
         let mut renamed: BTreeMap<_, _> = names.map(|(old, new)| (old.name, new.name)).collect();
@@ -148,10 +149,9 @@ impl<'a> Stored<'a> {
         let instead = copies.revision(&self.spec);
         renamed.insert(self.revision.clone(), instead.to_string());
         let name = |revision: &str| format!("{}-{revision}", self.owner);
-        let spec = self.spec.clone();
         let template = Template::kept(&name(&self.revision), self.observed)?.with_other_values(
             &name(instead.as_str()),
-            StoredCopies { spec, copies },
+            stored,
             &renamed,
             self.observed,
         )?;
