@@ -21,6 +21,7 @@ mod encoding;
 mod failure;
 mod forward;
 mod init;
+mod installed;
 mod job;
 mod manifest;
 mod object;

@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use k8s_openapi::api::{
     apps::v1::{DaemonSet, Deployment},
     authorization::v1::{ResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec},
-    core::v1::{Container, Namespace, Node, Pod, Secret},
+    core::v1::{Namespace, Node, Pod, Secret},
     discovery::v1::EndpointSlice,
     networking::v1::NetworkPolicy,
     storage::v1::StorageClass,
@@ -18,10 +18,10 @@ use kube::{
 use orlop_plan::labels;
 use serde::de::DeserializeOwned;
 
-use crate::cluster::{Cluster, LIST_LIMIT};
-
-/// Name of the operator in the labels of the chart.
-const OPERATOR: &str = "orlop-operator";
+use crate::{
+    cluster::{Cluster, LIST_LIMIT},
+    installed,
+};
 
 /// A list is `None` if the user may not read it.
 #[derive(Default)]
@@ -65,7 +65,7 @@ impl Facts {
             namespace: namespace.to_owned(),
             ..Self::default()
         };
-        let of_operator = format!("{}={OPERATOR}", labels::NAME);
+        let of_operator = installed::selector();
         let managed = format!("{}={}", labels::MANAGED_BY, labels::ORLOP);
         let of_api = format!("{}=kubernetes", labels::SERVICE_NAME);
         facts.nodes = facts.list(Api::all(client.clone()), "").await?;
@@ -91,14 +91,7 @@ impl Facts {
 
     /// The operator that watches the namespace of applications.
     pub(super) fn operator(&self) -> Option<&Deployment> {
-        self.operators.iter().flatten().find(|operator| {
-            let arguments = container(operator).and_then(|it| it.args.as_ref());
-            let watched = arguments.into_iter().flatten();
-            let mut watched = watched
-                .filter_map(|it| it.strip_prefix("--watch-namespace="))
-                .peekable();
-            watched.peek().is_none() || watched.any(|it| it == self.namespace)
-        })
+        installed::watching(self.operators.as_deref()?, &self.namespace)
     }
 
     async fn read_about(&mut self, operator: &Deployment, client: Client) -> anyhow::Result<()> {
@@ -107,7 +100,7 @@ impl Facts {
         self.operator_namespace = self.allowed::<Namespace, _>(namespace)?;
         self.operator_policies = self.list(Api::namespaced(client.clone(), own), "").await?;
         let secrets = Api::<Secret>::namespaced(client.clone(), &self.namespace);
-        let names = variable(operator, "ORLOP_IMAGE_PULL_SECRETS");
+        let names = installed::variable(operator, "ORLOP_IMAGE_PULL_SECRETS");
         for name in names.into_iter().flat_map(|names| names.split(',')) {
             let found = secrets.get_metadata_opt(name).await;
             if matches!(self.allowed::<Secret, _>(found)?, Some(None)) {
@@ -170,15 +163,4 @@ impl Facts {
                 .with_context(|| format!("failed to read {}", K::plural(&()))),
         }
     }
-}
-
-pub(super) fn container(operator: &Deployment) -> Option<&Container> {
-    let pod = operator.spec.as_ref()?.template.spec.as_ref()?;
-    pod.containers.iter().find(|it| it.name == "operator")
-}
-
-/// A setting that the chart passes to the operator.
-pub(super) fn variable<'a>(operator: &'a Deployment, name: &str) -> Option<&'a str> {
-    let mut variables = container(operator)?.env.iter().flatten();
-    variables.find(|it| it.name == name)?.value.as_deref()
 }

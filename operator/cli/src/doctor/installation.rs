@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::Node};
 use kube::ResourceExt as _;
 
-use super::{
-    Facts, Finding,
-    facts::{container, variable},
+use super::{Facts, Finding};
+use crate::{
+    args::REGISTRY,
+    installed::{container, variable},
 };
-use crate::args::REGISTRY;
 
 const SET_REGISTRY: &str =
     "push the images as docs/install.md shows, and set `images.registry` of the chart";

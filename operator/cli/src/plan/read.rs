@@ -1,10 +1,7 @@
 //! Reads a namespace and the settings of the operator.
 
 use anyhow::{Context as _, ensure};
-use k8s_openapi::api::{
-    apps::v1::Deployment,
-    core::v1::{Container, ResourceQuota},
-};
+use k8s_openapi::api::{apps::v1::Deployment, core::v1::ResourceQuota};
 use kube::{
     Api,
     api::{DynamicObject, ListParams},
@@ -15,10 +12,9 @@ use super::namespace::Namespace;
 use crate::{
     args::{CLUSTER_DOMAIN, REGISTRY},
     cluster::{Cluster, LIST_LIMIT, lacks_kind},
+    installed,
 };
 
-/// Name of the operator in the labels of the chart.
-const OPERATOR: &str = "orlop-operator";
 /// Kinds that a plan never reads, because the roles `view` and `edit` allow no access to the first
 /// two. The operator owns such objects only for Patroni, and they follow from the name of the database.
 pub(super) const UNREAD: [Kind; 3] = [Kind::Role, Kind::RoleBinding, Kind::ServiceAccount];
@@ -86,33 +82,28 @@ fn add(namespace: &mut Namespace, kind: Kind, object: &DynamicObject) -> anyhow:
     Ok(())
 }
 
-/// Reads the containers of the installed operators. Empty if the user may not list them.
-pub(super) async fn operators(cluster: &Cluster) -> anyhow::Result<Vec<Container>> {
-    let selector = format!("{}={OPERATOR}", labels::NAME);
-    let parameters = ListParams::default().labels(&selector).limit(LIST_LIMIT);
+/// Reads the Deployments of the installed operators. Empty if the user may not list them.
+pub(super) async fn operators(cluster: &Cluster) -> anyhow::Result<Vec<Deployment>> {
+    let parameters = ListParams::default()
+        .labels(&installed::selector())
+        .limit(LIST_LIMIT);
     let deployments = Api::<Deployment>::all(cluster.client());
-    let deployments = match deployments.list(&parameters).await {
-        Err(kube::Error::Api(status)) if status.is_forbidden() => return Ok(Vec::new()),
-        listed => listed.context("failed to find the Deployment of the operator")?,
-    };
-    let pods = deployments.into_iter();
-    let pods = pods.filter_map(|deployment| deployment.spec?.template.spec);
-    let containers = pods.flat_map(|pod| pod.containers);
-    Ok(containers.filter(|it| it.name == "operator").collect())
+    match deployments.list(&parameters).await {
+        Err(kube::Error::Api(status)) if status.is_forbidden() => Ok(Vec::new()),
+        listed => Ok(listed
+            .context("failed to find the Deployment of the operator")?
+            .items),
+    }
 }
 
 /// Settings of the operator that watches the namespace, as the chart passes them.
-pub(super) fn settings(operators: &[Container], namespace: &str) -> Option<Settings> {
-    let operator = operators.iter().find(|operator| {
-        let watched = options(operator, "--watch-namespace=");
-        watched.is_empty() || watched.contains(&namespace)
-    })?;
+pub(super) fn settings(operators: &[Deployment], namespace: &str) -> Option<Settings> {
+    let operator = installed::watching(operators, namespace)?;
     let image = |name: &str| {
-        let name = format!("ORLOP_{name}_IMAGE");
-        let variable = operator.env.iter().flatten().find(|it| it.name == name);
-        variable.and_then(|it| it.value.clone()).unwrap_or_default()
+        let image = installed::variable(operator, &format!("ORLOP_{name}_IMAGE"));
+        image.unwrap_or_default().to_owned()
     };
-    let domain = options(operator, "--cluster-domain=").pop();
+    let domain = installed::options(operator, "--cluster-domain=").pop();
     Some(Settings {
         cluster_domain: domain.unwrap_or(CLUSTER_DOMAIN).to_owned(),
         images: Images {
@@ -127,11 +118,6 @@ pub(super) fn settings(operators: &[Container], namespace: &str) -> Option<Setti
             kafka_runtime: image("KAFKA_RUNTIME"),
         },
     })
-}
-
-fn options<'a>(container: &'a Container, prefix: &str) -> Vec<&'a str> {
-    let arguments = container.args.iter().flatten();
-    arguments.filter_map(|it| it.strip_prefix(prefix)).collect()
 }
 
 pub(super) fn default_settings() -> Settings {

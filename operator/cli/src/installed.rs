@@ -1,0 +1,38 @@
+//! The installed operator, and the settings that the chart passes to it.
+
+use k8s_openapi::api::{apps::v1::Deployment, core::v1::Container};
+use orlop_plan::labels;
+
+/// Label selector of the Deployments and the pods of all operators.
+pub(crate) fn selector() -> String {
+    format!("{}=orlop-operator", labels::NAME)
+}
+
+pub(crate) fn container(operator: &Deployment) -> Option<&Container> {
+    let pod = operator.spec.as_ref()?.template.spec.as_ref()?;
+    pod.containers.iter().find(|it| it.name == "operator")
+}
+
+/// The operator that watches the namespace.
+pub(crate) fn watching<'a>(operators: &'a [Deployment], namespace: &str) -> Option<&'a Deployment> {
+    let mut operators = operators.iter().filter(|it| container(it).is_some());
+    operators.find(|operator| {
+        let watched = options(operator, "--watch-namespace=");
+        watched.is_empty() || watched.contains(&namespace)
+    })
+}
+
+/// The values of all arguments with this prefix, such as `--cluster-domain=`.
+pub(crate) fn options<'a>(operator: &'a Deployment, prefix: &str) -> Vec<&'a str> {
+    let arguments = container(operator)
+        .into_iter()
+        .flat_map(|it| &it.args)
+        .flatten();
+    arguments.filter_map(|it| it.strip_prefix(prefix)).collect()
+}
+
+/// The value of an environment variable.
+pub(crate) fn variable<'a>(operator: &'a Deployment, name: &str) -> Option<&'a str> {
+    let mut variables = container(operator)?.env.iter().flatten();
+    variables.find(|it| it.name == name)?.value.as_deref()
+}
