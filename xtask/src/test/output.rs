@@ -1,5 +1,8 @@
 //! Reads the output of a test program.
 
+/// Longest cause in characters. The report stays short, also if an assertion prints a whole object.
+const CAUSE_MAX: usize = 1000;
+
 /// What cargo's test harness and the tests have printed.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Output {
@@ -45,6 +48,23 @@ fn figure(line: &str) -> Option<String> {
     line.find("figure: ").map(|start| line[start..].to_owned())
 }
 
+/// The beginning of the first error in the log of a failed test, as one line.
+///
+/// The end of a log can lack it: an assertion may print a hundred lines, and a live test describes its
+/// namespace before the error, which then follows `Caused by:`.
+pub(super) fn cause(log: &str) -> Option<String> {
+    let after = |start| Some(log.split_once(start)?.1);
+    let error = ["\nCaused by:\n", " panicked at ", "Error: "];
+    let error = error.into_iter().find_map(after)?;
+    let is_of_harness = |line: &str| {
+        let starts = ["test ", "failures:", "---- ", "note: run with"];
+        line == "FAILED" || starts.iter().any(|start| line.starts_with(start))
+    };
+    let lines = error.lines().take_while(|line| !is_of_harness(line));
+    let words: Vec<_> = lines.flat_map(str::split_whitespace).collect();
+    Some(words.join(" ").chars().take(CAUSE_MAX).collect())
+}
+
 /// The last lines of a text.
 pub(super) fn tail(text: &str, lines: usize) -> String {
     let all: Vec<_> = text.lines().collect();
@@ -87,6 +107,18 @@ mod tests {
     fn a_program_that_was_killed_has_no_result() {
         let text = "running 1 test\ntest a has been running for over 60 seconds\n";
         assert_eq!(Output::parse(text), Output::default());
+    }
+
+    #[test]
+    fn the_cause_is_the_beginning_of_the_error_without_the_state_of_the_namespace() {
+        let live = "Error: namespace a:\n  pod web: Error: no image\n\nCaused by:\n    too many: [\n        \
+                    409,\n    ]\ntest a ... FAILED\n";
+        assert_eq!(cause(live).unwrap(), "too many: [ 409, ]");
+        let panic = "thread 'a' panicked at keys.rs:7:1:\nkey 7 is lost\nnote: run with `RUST_BACKTRACE=1`\n";
+        assert_eq!(cause(panic).unwrap(), "keys.rs:7:1: key 7 is lost");
+        let long = format!("Error: {}", "ä".repeat(2 * CAUSE_MAX));
+        assert_eq!(cause(&long).unwrap(), "ä".repeat(CAUSE_MAX));
+        assert_eq!(cause("running 1 test\n"), None);
     }
 
     #[test]

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, anyhow};
 
 use super::machine::Machine;
-use super::output::{Output, tail};
+use super::output::{Output, cause, tail};
 use super::priority::Priority;
 use super::repeat::has_only_missed_a_deadline;
 use crate::progress::Progress;
@@ -51,6 +51,8 @@ pub(crate) struct Outcome {
     pub(crate) passed: usize,
     /// Names of the tests that failed.
     pub(crate) failed: Vec<String>,
+    /// Why it has failed. A flaky test keeps the cause of its first run.
+    pub(super) cause: Option<String>,
     pub(crate) figures: Vec<String>,
     /// The job, if it has only missed a deadline and may run again.
     pub(super) repeatable: Option<Job>,
@@ -123,6 +125,7 @@ impl Job {
             took,
             // Programs without cargo's test harness count as one test.
             passed: output.passed.unwrap_or(usize::from(problem.is_none())),
+            cause: (!failed.is_empty()).then(|| cause(log)).flatten(),
             failed,
             figures: output.figures,
             repeatable: is_repeatable.then(|| self.clone()),

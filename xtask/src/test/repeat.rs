@@ -44,7 +44,8 @@ pub(super) fn repeat(
         let Some(job) = outcome.repeatable.take() else {
             continue;
         };
-        *outcome = run(job)?;
+        let first = std::mem::replace(outcome, run(job)?);
+        outcome.cause = outcome.cause.take().or(first.cause);
         outcome.is_flaky = outcome.failed.is_empty();
         ensure!(
             outcome.is_flaky,
@@ -114,13 +115,14 @@ mod tests {
 
     #[test]
     fn a_test_that_misses_a_deadline_runs_again_after_all_others_and_is_listed_as_flaky() {
-        let late = failing(&[DATA_AWAITED, DATA_FOUND, MISSED_DEADLINE]);
+        let late = failing(&[DATA_AWAITED, DATA_FOUND, MISSED_DEADLINE, "Error: no pod"]);
         let scripts = [(&*late, "true"), ("true", "false"), (SLOW, "true")];
         let run = run("flaky", true, &scripts);
         assert_eq!(run.starts, "abcac");
         assert!(run.has_passed && run.failed_stages.is_empty());
         let end = "second run:\n  shell::a\n  shell::c\n\n3 passed, 0 failed";
         assert!(run.report.ends_with(end), "{}", run.report);
+        assert!(run.report.contains("causes:\n  shell::a: no pod\n"));
         assert!(run.first_log.contains(MISSED_DEADLINE));
     }
 

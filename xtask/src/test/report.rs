@@ -121,6 +121,12 @@ impl Report {
                 lines.extend(figures.iter().map(|figure| format!("  {figure}")));
             }
         }
+        let cause = |it: &Outcome| Some(format!("  {}: {}", it.name, it.cause.as_ref()?));
+        let causes: Vec<_> = self.outcomes.iter().filter_map(cause).collect();
+        if !causes.is_empty() {
+            lines.push("\ncauses:".to_owned());
+            lines.extend(causes);
+        }
         let flaky: Vec<_> = self.outcomes.iter().filter(|it| it.is_flaky).collect();
         if !flaky.is_empty() {
             lines.push("\nflaky, passed only in the second run:".to_owned());
