@@ -42,6 +42,15 @@ pub struct Write {
     pub code: u16,
 }
 
+impl Write {
+    /// Whether the API server has accepted it. The log also has refused requests, such as one with
+    /// an outdated resource version, which the operator then sends again.
+    #[must_use]
+    pub fn is_accepted(&self) -> bool {
+        (200..300).contains(&self.code)
+    }
+}
+
 impl AuditLog {
     pub(crate) fn at(file: PathBuf) -> Self {
         Self { file }

@@ -164,7 +164,7 @@ impl<'a> User<'a> {
     async fn made(&self, since: Timestamp) -> Result<Writes> {
         let writes = self.namespace.operator_writes(since).await?.into_iter();
         let writes = writes
-            .filter(|it| it.code < 300 && it.subresource.is_empty() && it.resource != "events");
+            .filter(|it| it.is_accepted() && it.subresource.is_empty() && it.resource != "events");
         let writes = writes.map(|it| (it.resource, it.name, it.verb == "delete"));
         Ok(writes.collect())
     }

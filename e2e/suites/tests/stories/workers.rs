@@ -4,6 +4,7 @@ use std::{pin::pin, time::Duration};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use futures::{TryStreamExt as _, future::try_join_all};
+use http::StatusCode;
 use jiff::Timestamp;
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::Pod};
 use kube::{
@@ -12,7 +13,7 @@ use kube::{
 };
 use orlop_crds::{WorkerPool, worker_pool::ScalingDecision};
 use orlop_suites::{
-    JobQueue, TestNamespace, WAIT_MAX, documents, eventually, eventually_intact, figure,
+    JobQueue, TestNamespace, WAIT_MAX, Write, documents, eventually, eventually_intact, figure,
     figure_seconds, in_namespace, process, ready_object, wait_for_reason, with,
 };
 use serde_json::{Value, json};
@@ -78,6 +79,11 @@ async fn a_burst_causes_one_write(namespace: &TestNamespace, queue: &JobQueue) -
         let is_deployment = write.resource == "deployments" && write.subresource.is_empty();
         is_deployment && write.name.starts_with(&prefix)
     });
+    // While workers start, Kubernetes writes the status of their Deployment. A write of the operator
+    // that meets such a change is refused with a conflict, and changes nothing.
+    let (writes, refused): (Vec<_>, Vec<_>) = writes.into_iter().partition(Write::is_accepted);
+    let are_conflicts = refused.iter().all(|it| it.code == StatusCode::CONFLICT);
+    ensure!(are_conflicts, "the API server has refused {refused:?}");
     // The operator may read the queue's length in the middle of the burst.
     let earlier = decisions_below_maximum(namespace, &before).await?;
     for decision in &earlier {
@@ -87,7 +93,9 @@ async fn a_burst_causes_one_write(namespace: &TestNamespace, queue: &JobQueue) -
     }
     ensure!(
         !writes.is_empty() && writes.len() <= 1 + earlier.len(),
-        "after {earlier:#?} the Deployment was written by {writes:#?}"
+        "the Deployment was written {} times after {} smaller decisions: {writes:?}, {earlier:?}",
+        writes.len(),
+        earlier.len()
     );
     figure("workers.burst-to-decision", decided.as_millis(), "ms");
     figure("workers.burst-to-done", done.as_millis(), "ms");
@@ -206,7 +214,8 @@ fn of_pool() -> ListParams {
     ListParams::default().labels(&format!("app.kubernetes.io/name={POOL}"))
 }
 
-/// Durations of jobs between 0 and 99 ms.
+/// Durations of jobs between 200 and 249 ms. None is below `expectedServiceTime` in the fixture: on a
+/// slow machine the first jobs end during the burst, and shorter ones would rightly get fewer workers.
 fn durations(jobs: usize) -> impl Iterator<Item = usize> {
-    (0..jobs).map(|number| number * 37 % 100)
+    (0..jobs).map(|number| 200 + number * 37 % 50)
 }
