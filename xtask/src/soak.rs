@@ -222,6 +222,7 @@ const BROKERS: Soak = Soak {
     tests: &[
         "alone::brokers::",
         "stories::external_broker::",
+        "stories::kafka::twenty_releases_",
         "stories::own_consumers::",
     ],
     // The stories mostly wait for idle workers.

@@ -48,6 +48,33 @@ async fn jobs_and_events_keep_their_order_through_scaling_retries_and_a_release(
     .await
 }
 
+/// The old workers stop at the same time, so some of them commit while their group changes.
+#[tokio::test]
+#[ignore = "takes several minutes: cargo xtask soak brokers"]
+async fn twenty_releases_of_busy_workers_repeat_no_job() -> Result<()> {
+    in_namespace("kafka-releases", async |namespace| {
+        let app = fixture("ledger-kafka")?;
+        let app = with(app, "/spec/workers/0/replicas", json!(3))?;
+        namespace.start(&app).await?;
+        let ledger = JobLedger::of(namespace).await?;
+        for release in 0..20 {
+            ledger
+                .post("/publish?queue=jobs&count=1000&millis=20")
+                .await?;
+            let concurrency = json!(2 + release % 2);
+            let released = with(app.clone(), "/spec/workers/0/concurrency", concurrency)?;
+            namespace.start(&released).await?;
+            let report = ledger.nothing_is_lost().await?;
+            ensure!(
+                (report.out_of_order, report.repeated) == (0, 0),
+                "release {release}: {report:?}"
+            );
+        }
+        Ok(())
+    })
+    .await
+}
+
 async fn a_backlog_starts_one_worker_for_each_partition(
     namespace: &TestNamespace,
     ledger: &JobLedger,

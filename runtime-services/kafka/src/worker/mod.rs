@@ -20,7 +20,7 @@ use orlop_worker::Jobs;
 use rdkafka::{
     ClientContext, Message as _, Offset, TopicPartitionList,
     consumer::{BaseConsumer, CommitMode, Consumer as _, ConsumerContext, Rebalance},
-    error::{KafkaError, KafkaResult},
+    error::{KafkaError, KafkaResult, RDKafkaErrorCode},
     message::OwnedMessage,
     metadata::MetadataTopic,
     topic_partition_list::TopicPartitionListElem,
@@ -37,6 +37,9 @@ const POLL: Duration = Duration::from_millis(20);
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Time limit of that check. It is longer than a connection to a lost node needs to fail.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
+/// Longest time for which a refused commit is repeated. A group agrees on its next generation in
+/// milliseconds, and a stopping worker has 10 s after its jobs to commit and to leave.
+const COMMIT_WITHIN: Duration = Duration::from_secs(5);
 
 type GroupConsumer = BaseConsumer<Partitions>;
 
@@ -79,17 +82,16 @@ pub(crate) async fn consume(
         .create_with_context(partitions)
         .context("failed to configure the Kafka client")?;
     consumer.subscribe(&[shared.jobs.queues().0])?;
-    let consumer = Arc::new(consumer);
-    let checked = Arc::downgrade(&consumer);
+    // It lives until the process ends. `poll` closes it, and a drop would do so again and log an error.
+    let consumer: &'static GroupConsumer = Box::leak(Box::new(consumer));
     // The process does not wait for this thread at its end.
     std::thread::spawn(move || {
-        while let Some(consumer) = checked.upgrade() {
-            consumer.context().check(&consumer);
-            drop(consumer);
+        loop {
+            consumer.context().check(consumer);
             std::thread::sleep(CHECK_INTERVAL);
         }
     });
-    tokio::task::spawn_blocking(move || poll(&consumer)).await?
+    tokio::task::spawn_blocking(move || poll(consumer)).await?
 }
 
 fn poll(consumer: &GroupConsumer) -> anyhow::Result<()> {
@@ -119,6 +121,25 @@ fn poll(consumer: &GroupConsumer) -> anyhow::Result<()> {
         consumer.poll(POLL);
     }
     Ok(())
+}
+
+/// Commits positions, also while the group changes.
+///
+/// In a release all old workers stop at once, and each one that leaves starts a new generation of the
+/// group. Kafka refuses commits until this worker has joined that generation, which the client does in
+/// the background. No other worker gets its partitions before it polls again, unless it has lost them.
+fn commit(consumer: &GroupConsumer, positions: &TopicPartitionList) -> KafkaResult<()> {
+    let began = Instant::now();
+    loop {
+        match consumer.commit(positions, CommitMode::Sync) {
+            Err(KafkaError::ConsumerCommit(
+                RDKafkaErrorCode::IllegalGeneration | RDKafkaErrorCode::RebalanceInProgress,
+            )) if began.elapsed() < COMMIT_WITHIN && !consumer.assignment_lost() => {
+                std::thread::sleep(POLL);
+            }
+            result => return result,
+        }
+    }
 }
 
 /// The partitions of this worker. Only the thread that polls uses the lanes.
@@ -162,7 +183,7 @@ impl Partitions {
         let ending = ending
             .map(async |(partition, lane)| Some((partition, Offset::Offset(lane.finish().await?))));
         let positions = self.runtime.block_on(futures::future::join_all(ending));
-        let commit = |positions: TopicPartitionList| {
+        let release = |positions: TopicPartitionList| {
             // A paused partition would stay paused if it came back to this worker.
             let all = partitions.iter().map(|it| (*it, Offset::Invalid));
             consumer.resume(&self.list(all)?)?;
@@ -171,9 +192,9 @@ impl Partitions {
             }
             // Otherwise the last automatic commit would set the position back.
             consumer.store_offsets(&positions)?;
-            consumer.commit(&positions, CommitMode::Sync)
+            commit(consumer, &positions)
         };
-        if let Err(error) = self.list(positions.into_iter().flatten()).and_then(commit) {
+        if let Err(error) = self.list(positions.into_iter().flatten()).and_then(release) {
             tracing::warn!(%error, "failed to commit the position, so some jobs may run again");
         }
     }
