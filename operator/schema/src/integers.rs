@@ -1,63 +1,83 @@
 //! Finds integers that are written with a fraction where the API server does not accept that.
 //!
 //! The API server accepts `1.0` as an integer, with two exceptions. It reads the field for the number
-//! of replicas as Go's `int64`. And it passes the number as it is written to rules: a rule that
-//! compares an integer with a float fails.
+//! of replicas as Go's `int64`. And it passes the number as it is written to rules: a rule fails when
+//! it reads a float instead of an integer.
 
-use std::{collections::BTreeSet, sync::LazyLock};
+use std::sync::LazyLock;
 
 use regex::Regex;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::{
-    Violation, messages,
+    Kind, Violation, messages,
     schema::{Schema, Shape, join},
 };
 
-/// Schema paths of the integers that a rule of their object reads: `spec.scale.min`.
-pub(super) fn in_rules(root: &Schema) -> BTreeSet<String> {
-    let mut paths = BTreeSet::new();
-    collect(root, "", &mut paths);
-    paths
+/// Checks the manifest as it was written.
+pub(super) fn check(kind: &Kind, manifest: &Value) -> Vec<Violation> {
+    let mut violations = Vec::new();
+    visit(kind, &kind.schema, manifest, "", &mut violations);
+    violations
 }
 
 /// The Rust types bound the depth: none of them is recursive.
-fn collect(schema: &Schema, path: &str, out: &mut BTreeSet<String>) {
-    match &schema.shape {
-        Shape::Object(object) => {
-            let read = fields_in_rules(schema);
+fn visit(kind: &Kind, schema: &Schema, found: &Value, path: &str, out: &mut Vec<Violation>) {
+    match (&schema.shape, found) {
+        (Shape::Object(object), Value::Object(found)) => {
             for (name, field) in &object.fields {
+                let Some(value) = found.get(name) else {
+                    continue;
+                };
                 let path = join(path, name);
-                if matches!(field.shape, Shape::Integer(_)) && read.contains(name) {
-                    out.insert(path.clone());
+                if !matches!(field.shape, Shape::Integer(_)) {
+                    visit(kind, field, value, &path, out);
+                } else if is_whole_float(value)
+                    && (kind.replicas_path.as_ref() == Some(&path)
+                        || field.rules.iter().any(|it| is_for_new_objects(&it.rule))
+                        || schema.rules.iter().any(|it| reads(&it.rule, name, found)))
+                {
+                    out.push(Violation::invalid(&path, messages::fraction(value)));
                 }
-                collect(field, &path, out);
             }
         }
-        Shape::List(list) => collect(&list.items, &format!("{path}[]"), out),
-        Shape::Map { values, .. } => collect(values, &format!("{path}{{}}"), out),
+        (Shape::List(list), Value::Array(found)) => {
+            for (index, found) in found.iter().enumerate() {
+                visit(kind, &list.items, found, &format!("{path}[{index}]"), out);
+            }
+        }
         _ => {}
     }
 }
 
-/// Names of the fields that the rules of the object read, except rules about a change.
+/// `1.5` is no integer at all, which the check of the field reports.
+fn is_whole_float(value: &Value) -> bool {
+    value.is_f64() && value.as_f64().is_some_and(|float| float.fract() == 0.0)
+}
+
+fn is_for_new_objects(rule: &str) -> bool {
+    !rule.contains("oldSelf")
+}
+
+/// Whether the result of a rule for this object depends on its field `name`.
 ///
 /// `has(self.field)` reads the field too. But on one side of `&&` or `||` CEL ignores its failure if
-/// the other side decides, as it does in all rules of the kinds for a valid object.
-fn fields_in_rules(schema: &Schema) -> BTreeSet<String> {
-    static FIELD: LazyLock<Regex> = LazyLock::new(|| pattern(r"\bself\.(\w+)"));
+/// the other side decides, as it does in all rules of the kinds for a valid object. A valid object
+/// with the field also never reaches the branch `? !has(self.field)`.
+fn reads(rule: &str, name: &str, object: &Map<String, Value>) -> bool {
+    static GUARD: LazyLock<Regex> = LazyLock::new(|| pattern(r"^!has\(self\.(\w+)\)\s*\|\|"));
     static LEFT: LazyLock<Regex> = LazyLock::new(|| pattern(r"\bhas\(self\.\w+\)\s*(&&|\|\|)"));
-    static RIGHT: LazyLock<Regex> = LazyLock::new(|| pattern(r"(&&|\|\|)\s*!?has\(self\.\w+\)"));
-    let mut fields = BTreeSet::new();
-    for rule in &schema.rules {
-        if !rule.rule.contains("oldSelf") {
-            let read = LEFT.replace_all(&rule.rule, "$1");
-            let read = RIGHT.replace_all(&read, "$1");
-            let found = FIELD.captures_iter(&read);
-            fields.extend(found.map(|found| found[1].to_owned()));
-        }
+    static RIGHT: LazyLock<Regex> =
+        LazyLock::new(|| pattern(r"(&&|\|\|)\s*!?has\(self\.\w+\)|\?\s*!has\(self\.\w+\)"));
+    static FIELD: LazyLock<Regex> = LazyLock::new(|| pattern(r"\bself\.(\w+)"));
+    // `!has(self.tls) || ...` holds for an object without `tls`, whatever follows.
+    let lacks = |field: &str| object.get(field).is_none_or(Value::is_null);
+    if !is_for_new_objects(rule) || GUARD.captures(rule).is_some_and(|it| lacks(&it[1])) {
+        return false;
     }
-    fields
+    let read = LEFT.replace_all(rule, "$1");
+    let read = RIGHT.replace_all(&read, "$1");
+    FIELD.captures_iter(&read).any(|found| &found[1] == name)
 }
 
 #[expect(clippy::expect_used, reason = "the patterns are constants")]
@@ -65,45 +85,40 @@ fn pattern(text: &str) -> Regex {
     Regex::new(text).expect("valid pattern")
 }
 
-/// Checks the manifest as it was written. `paths` are schema paths.
-pub(super) fn check(schema: &Schema, manifest: &Value, paths: &BTreeSet<String>) -> Vec<Violation> {
-    let mut violations = Vec::new();
-    visit(schema, manifest, ("", ""), paths, &mut violations);
-    violations
-}
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
 
-/// `at` is the schema path and the path of the value.
-fn visit(
-    schema: &Schema,
-    found: &Value,
-    at: (&str, &str),
-    paths: &BTreeSet<String>,
-    out: &mut Vec<Violation>,
-) {
-    let (path, field) = at;
-    match (&schema.shape, found) {
-        (Shape::Object(object), Value::Object(found)) => {
-            for (name, schema) in &object.fields {
-                if let Some(found) = found.get(name) {
-                    let at = (join(path, name), join(field, name));
-                    visit(schema, found, (&at.0, &at.1), paths, out);
-                }
-            }
+    use super::*;
+
+    /// Each result is that of the API server.
+    #[test]
+    fn a_float_is_refused_only_if_a_rule_or_the_scale_subresource_reads_it() {
+        let tls = json!({"secretName": "certificate"});
+        for (kind, spec, refused) in [
+            ("AppService", json!({"replicas": 2.0}), "spec.replicas"),
+            (
+                "BrokerTier",
+                json!({"kafka": {"nodes": 3.0}}),
+                "spec.kafka.nodes",
+            ),
+            ("CacheTier", json!({"valkey": {"shards": 3.0}}), ""),
+            ("CacheTier", json!({"proxy": {"replicas": 2.0}}), ""),
+            (
+                "CacheTier",
+                json!({"proxy": {"replicas": 2.0, "tls": tls}}),
+                "spec.proxy.replicas",
+            ),
+            (
+                "CacheTier",
+                json!({"proxy": {"replicas": 2, "tls": tls}}),
+                "",
+            ),
+        ] {
+            let kind = crate::kinds().iter().find(|it| it.name == kind).unwrap();
+            let violations = check(kind, &json!({"spec": spec}));
+            let fields: Vec<_> = violations.iter().map(|it| it.field.as_str()).collect();
+            assert_eq!(fields.join(" "), refused, "{spec}");
         }
-        (Shape::List(list), Value::Array(found)) => {
-            for (index, found) in found.iter().enumerate() {
-                let at = (format!("{path}[]"), format!("{field}[{index}]"));
-                visit(&list.items, found, (&at.0, &at.1), paths, out);
-            }
-        }
-        // `1.5` is no integer at all, which the check of the field reports.
-        (Shape::Integer(_), Value::Number(number))
-            if number.is_f64()
-                && number.as_f64().is_some_and(|float| float.fract() == 0.0)
-                && paths.contains(path) =>
-        {
-            out.push(Violation::invalid(field, messages::fraction(found)));
-        }
-        _ => {}
     }
 }

@@ -15,7 +15,7 @@ mod references;
 mod rules;
 mod schema;
 
-use std::{collections::BTreeSet, fmt, sync::LazyLock};
+use std::{fmt, sync::LazyLock};
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use serde_json::Value;
@@ -137,15 +137,15 @@ pub struct Kind {
     pub plural: String,
     /// Root of the schema: `spec` and `status`.
     pub schema: Schema,
-    /// Schema paths of the integers that must be written without a fraction.
-    exact_integers: BTreeSet<String>,
+    /// The field that the subresource `scale` reads: `spec.replicas`.
+    replicas_path: Option<String>,
     rules: rules::Rules,
 }
 
 impl Kind {
     fn read(definition: &CustomResourceDefinition) -> Result<Self, schema::Unsupported> {
         let version = definition.spec.versions.first();
-        let scaled = version
+        let replicas_path = version
             .and_then(|version| version.subresources.as_ref()?.scale.as_ref())
             .map(|scale| scale.spec_replicas_path.trim_start_matches('.').to_owned());
         let root = version
@@ -153,13 +153,11 @@ impl Kind {
             .and_then(|schema| schema.open_api_v3_schema.as_ref())
             .ok_or_else(|| schema::Unsupported::new("", "a definition without a schema"))?;
         let schema = Schema::read(root, "")?;
-        let mut exact_integers = integers::in_rules(&schema);
-        exact_integers.extend(scaled);
         Ok(Self {
             name: definition.spec.names.kind.clone(),
             plural: definition.spec.names.plural.clone(),
             schema,
-            exact_integers,
+            replicas_path,
             rules: rules::Rules::of(root),
         })
     }
@@ -170,7 +168,7 @@ impl Kind {
     /// does. So a rule can rely on types and bounds.
     #[must_use]
     pub fn validate(&self, manifest: &Value) -> Vec<Violation> {
-        let mut violations = integers::check(&self.schema, manifest, &self.exact_integers);
+        let mut violations = integers::check(self, manifest);
         let manifest = &self.normalized(manifest);
         violations.extend(metadata::check(manifest.get("metadata")));
         violations.extend(fields::check(&self.schema, manifest));

@@ -70,8 +70,10 @@ pub(super) fn constraints(kind: &Kind, location: &Location<'_>) -> String {
     format!("{shape} {rules:?} {place:?}")
 }
 
+/// Whether the value is an integer that must be written without a fraction.
 fn is_exact(kind: &Kind, location: &Location<'_>) -> bool {
-    kind.exact_integers.contains(&location.schema_path())
+    matches!(location.schema.shape, Shape::Integer(_))
+        && !crate::integers::check(kind, &location.replaced(float(1))).is_empty()
 }
 
 fn changes(location: &Location<'_>, is_exact: bool) -> Vec<Change> {
