@@ -1,7 +1,7 @@
-//! Lets the linker merge identical functions of the unoptimised operator.
+//! Lets the linker make the unoptimised operator smaller.
 //!
-//! The generic code for all kinds of objects gives many of them. Most of that operator's resident
-//! memory is its own code, and the live tests limit its memory.
+//! Most of that operator's resident memory is its own program, and the live tests limit its memory.
+//! Released images are optimised, and are linked with the default options.
 
 use std::env;
 
@@ -10,6 +10,9 @@ fn main() {
     let is = |name: &str, value: &str| env::var(name).is_ok_and(|it| it == value);
     // Only for this target is LLD the default linker of Rust, and GNU ld lacks the option.
     if is("PROFILE", "debug") && is("TARGET", "x86_64-unknown-linux-gnu") {
+        // The generic code for all kinds of objects gives many identical functions.
         println!("cargo::rustc-link-arg-bins=-Wl,--icf=all");
+        // At a fixed address the program needs no table of relocations, which has 6 MB.
+        println!("cargo::rustc-link-arg-bins=-no-pie");
     }
 }
