@@ -37,9 +37,9 @@ const POLL: Duration = Duration::from_millis(20);
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Time limit of that check. It is longer than a connection to a lost node needs to fail.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
-/// Longest time for which a refused commit is repeated. A group agrees on its next generation in
-/// milliseconds, and a stopping worker has 10 s after its jobs to commit and to leave.
-const COMMIT_WITHIN: Duration = Duration::from_secs(5);
+/// Most attempts of a commit while the group changes. It is no time limit, because a single attempt
+/// waits behind the worker's request to join, which Kafka answers when all members have joined.
+const COMMIT_ATTEMPTS: u32 = 250;
 
 type GroupConsumer = BaseConsumer<Partitions>;
 
@@ -114,10 +114,23 @@ fn poll(consumer: &GroupConsumer) -> anyhow::Result<()> {
     partitions.shared.jobs.stats().draining();
     let all: Vec<i32> = partitions.lanes().keys().copied().collect();
     partitions.hand_over(consumer, &all);
-    // Leaves the group, so that the other workers get the partitions at once.
-    consumer.close_queue()?;
+    Ok(leave(consumer)?)
+}
+
+/// Leaves the group. Otherwise its next rebalance would wait for this worker until its session ends.
+fn leave(consumer: &GroupConsumer) -> KafkaResult<()> {
     let began = Instant::now();
-    while !consumer.closed() && began.elapsed() < CHECK_TIMEOUT {
+    let is_in_time = || began.elapsed() < CHECK_TIMEOUT;
+    // librdkafka 2.16 does not leave when it closes a cooperative consumer without partitions. It
+    // does when the subscription ends, which it delays until the end of a running rebalance.
+    if consumer.assignment()?.count() == 0 {
+        consumer.unsubscribe();
+        while consumer.subscription()?.count() > 0 && is_in_time() {
+            consumer.poll(POLL);
+        }
+    }
+    consumer.close_queue()?;
+    while !consumer.closed() && is_in_time() {
         consumer.poll(POLL);
     }
     Ok(())
@@ -129,17 +142,15 @@ fn poll(consumer: &GroupConsumer) -> anyhow::Result<()> {
 /// group. Kafka refuses commits until this worker has joined that generation, which the client does in
 /// the background. No other worker gets its partitions before it polls again, unless it has lost them.
 fn commit(consumer: &GroupConsumer, positions: &TopicPartitionList) -> KafkaResult<()> {
-    let began = Instant::now();
-    loop {
+    for _ in 1..COMMIT_ATTEMPTS {
         match consumer.commit(positions, CommitMode::Sync) {
             Err(KafkaError::ConsumerCommit(
                 RDKafkaErrorCode::IllegalGeneration | RDKafkaErrorCode::RebalanceInProgress,
-            )) if began.elapsed() < COMMIT_WITHIN && !consumer.assignment_lost() => {
-                std::thread::sleep(POLL);
-            }
+            )) if !consumer.assignment_lost() => std::thread::sleep(POLL),
             result => return result,
         }
     }
+    consumer.commit(positions, CommitMode::Sync)
 }
 
 /// The partitions of this worker. Only the thread that polls uses the lanes.
