@@ -36,6 +36,9 @@ operator:
   # -- Namespaces in which applications run. Empty means all. With a list, the operator only has
   # rights in these namespaces.
   watchNamespaces: []
+  # -- Reconcile Environments. It needs further rights in the whole cluster, so it has no effect with
+  # `watchNamespaces`.
+  environments: true
   # -- DNS domain of the cluster.
   clusterDomain: cluster.local
   # -- `fixed`: data services run as user 65532. `assigned`: the cluster gives each pod its user.
@@ -78,10 +81,12 @@ resources:
 networkPolicy:
   # -- Only allow the connections that the operator needs.
   enabled: true
-  # -- Ports of the API server: that of its Service and its own.
+  # -- Ports of the API server: that of its Service and its own. Isolated databases with standbys use them too.
   apiServerPorts: [443, 6443]
   # -- Networks of the API server. Empty means all.
   apiServerCIDRs: []
+  # -- Namespaces whose pods may read the metrics of isolated applications.
+  monitoringNamespaces: [monitoring]
   # -- Additional egress rules, for example to a Prometheus that releases query.
   extraEgress: []
 

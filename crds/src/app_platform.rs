@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Api, BrokerTierSpec, CacheTierSpec, DatabaseTierSpec, Reason, RootCause, WorkerPoolSpec,
     edge::{Edge, RatePer, Route},
+    environment::InheritedValue,
     pod::{ContainerOptions, ServiceTemplate},
     release::ReleaseStrategy,
     rules,
@@ -104,6 +105,11 @@ pub struct AppPlatformSpec {
     /// route. Default: the defaults of its settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub edge: Option<Edge>,
+
+    /// Whether NetworkPolicies allow the pods only the connections that this spec declares. An
+    /// Environment can isolate the application without this field. Default: false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub isolated: bool,
 }
 
 impl AppPlatformSpec {
@@ -328,6 +334,10 @@ crate::status! {
         /// Certificates that the edge serves.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pub certificates: Vec<CertificateStatus>,
+        /// Values that components have from an Environment. All others are from this spec, or are the
+        /// defaults of their fields.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub effective: Vec<InheritedValue>,
     }
 }
 

@@ -16,7 +16,13 @@ const FIRST: &str = "services";
 
 /// The largest kind, and the kinds of its components whose descriptions it does not repeat.
 const APPLICATION: &str = "appplatforms";
-const TIERS: [&str; 3] = ["databasetiers", "cachetiers", "brokertiers"];
+const COMPONENTS: [&str; 5] = [
+    "appservices",
+    "brokertiers",
+    "cachetiers",
+    "databasetiers",
+    "workerpools",
+];
 
 /// The definitions of all kinds, in which each type and field is described once. A repetition says
 /// where, so that `kubectl explain` still leads to every description. Nothing changes for validation.
@@ -25,12 +31,12 @@ pub fn compact_definitions() -> Vec<CustomResourceDefinition> {
     let mut definitions = crate::definitions();
     let mut ordered: Vec<_> = definitions.iter_mut().collect();
     ordered.sort_by_key(|it| it.spec.names.plural == APPLICATION);
-    let mut of_tiers = Vec::new();
+    let mut of_components = Vec::new();
     for definition in ordered {
         let plural = definition.spec.names.plural.as_str();
         let mut described = Vec::new();
         let others = if plural == APPLICATION {
-            &of_tiers[..]
+            &of_components[..]
         } else {
             &[]
         };
@@ -38,8 +44,8 @@ pub fn compact_definitions() -> Vec<CustomResourceDefinition> {
         for schema in schemas.filter_map(|it| it.schema.as_mut()?.open_api_v3_schema.as_mut()) {
             describe_once(schema, plural, others, &mut described);
         }
-        if TIERS.contains(&plural) {
-            of_tiers.extend(described);
+        if COMPONENTS.contains(&plural) {
+            of_components.extend(described);
         }
     }
     definitions

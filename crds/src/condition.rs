@@ -18,6 +18,8 @@ pub enum ConditionType {
     ScalingActive,
     /// A restore can reach the present state of the database. Only with `backup`.
     DataProtected,
+    /// The NetworkPolicies are written, and the cluster enforces them. Only where Orlop writes some.
+    Isolated,
 }
 
 impl ConditionType {
@@ -30,6 +32,7 @@ impl ConditionType {
             Self::Released => "Released",
             Self::ScalingActive => "ScalingActive",
             Self::DataProtected => "DataProtected",
+            Self::Isolated => "Isolated",
         }
     }
 }

@@ -22,7 +22,9 @@ pub mod condition;
 pub mod database_tier;
 mod definition;
 pub mod edge;
+pub mod environment;
 pub mod job;
+pub mod network;
 pub mod pod;
 pub mod prune;
 pub mod quantity;
@@ -44,6 +46,8 @@ pub use cause::RootCause;
 pub use compact::compact_definitions;
 pub use condition::ConditionType;
 pub use database_tier::{DatabaseTier, DatabaseTierSpec, DatabaseTierStatus};
+pub use environment::{Environment, EnvironmentNamespace};
+pub use network::Flow;
 pub use orlop_contract::{Duration, duration};
 pub use prune::PruneRecord;
 pub use quantity::Quantity;
@@ -67,7 +71,8 @@ pub const VERSION: &str = "v1alpha1";
 macro_rules! for_each_kind {
     ($with:ident) => {
         $with! {
-            AppPlatform, AppService, Backup, BrokerTier, CacheTier, DatabaseTier, Restore, WorkerPool
+            AppPlatform, AppService, Backup, BrokerTier, CacheTier, DatabaseTier, Environment,
+            EnvironmentNamespace, Restore, WorkerPool
         }
     };
 }

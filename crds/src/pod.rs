@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Quantity, edge::AnnotationValue, release::Release, rules};
+use crate::{Quantity, edge::AnnotationValue, network::Egress, release::Release, rules};
 
 pub use env::{EnvFrom, EnvVar, FieldReference, KeyReference, ResourceField, ResourceReference};
 pub use expose::{Expose, ExposeType, ExposedPort};
@@ -43,6 +43,12 @@ pub struct ProgramOptions {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
     pub service_account_name: Option<String>,
+
+    /// Destinations that isolated pods may connect to, beside the components that they use. A change
+    /// alone starts no release. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 32))]
+    pub egress: Vec<Egress>,
 
     #[serde(flatten)]
     pub pods: PodOptions,

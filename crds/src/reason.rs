@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 pub enum Reason {
     NameTaken,
     InvalidSpec,
+    RuleBroken,
     ApplyFailed,
     QuotaExceeded,
     PodsForbidden,
@@ -49,6 +50,7 @@ pub enum Reason {
     StatisticsMissing,
     MetricsMissing,
     CertificateExpiring,
+    NotEnforced,
     DependencyNotReady,
     Degraded,
     Forming,
@@ -62,9 +64,10 @@ pub enum Reason {
 }
 
 impl Reason {
-    pub const ALL: [Self; 47] = [
+    pub const ALL: [Self; 49] = [
         Self::NameTaken,
         Self::InvalidSpec,
+        Self::RuleBroken,
         Self::ApplyFailed,
         Self::QuotaExceeded,
         Self::PodsForbidden,
@@ -100,6 +103,7 @@ impl Reason {
         Self::StatisticsMissing,
         Self::MetricsMissing,
         Self::CertificateExpiring,
+        Self::NotEnforced,
         Self::DependencyNotReady,
         Self::Degraded,
         Self::Forming,
@@ -117,6 +121,7 @@ impl Reason {
         match self {
             Self::NameTaken => "NameTaken",
             Self::InvalidSpec => "InvalidSpec",
+            Self::RuleBroken => "RuleBroken",
             Self::ApplyFailed => "ApplyFailed",
             Self::QuotaExceeded => "QuotaExceeded",
             Self::PodsForbidden => "PodsForbidden",
@@ -152,6 +157,7 @@ impl Reason {
             Self::StatisticsMissing => "StatisticsMissing",
             Self::MetricsMissing => "MetricsMissing",
             Self::CertificateExpiring => "CertificateExpiring",
+            Self::NotEnforced => "NotEnforced",
             Self::DependencyNotReady => "DependencyNotReady",
             Self::Degraded => "Degraded",
             Self::Forming => "Forming",
@@ -177,6 +183,7 @@ impl Reason {
         match self {
             Self::NameTaken => "another owner has an object with a name that Orlop needs",
             Self::InvalidSpec => "the API server accepted the spec, but Orlop cannot run it",
+            Self::RuleBroken => "the spec breaks a rule of its Environment, and is held back",
             Self::ApplyFailed => "the API server rejected a write or did not answer",
             Self::QuotaExceeded => "a ResourceQuota of the namespace is too small for the pods",
             Self::PodsForbidden => {
@@ -245,6 +252,7 @@ impl Reason {
                 "the CPU usage of the replicas is unknown, so their number does not change"
             }
             Self::CertificateExpiring => "a certificate of the edge expires soon",
+            Self::NotEnforced => "a connection succeeds that Orlop's NetworkPolicies deny",
             Self::DependencyNotReady => "a required component is not ready",
             Self::Degraded => "requests are answered, but a copy of the data is missing",
             Self::Forming => "the nodes of a cache are being joined to a cluster",
@@ -263,6 +271,7 @@ impl Reason {
         match self {
             Self::NameTaken => "rename the component, or delete the other object",
             Self::InvalidSpec => "correct the named field",
+            Self::RuleBroken => "change the named field; what runs is not changed until then",
             Self::ApplyFailed => {
                 "correct the cause that the API server names; Orlop tries again by itself"
             }
@@ -336,6 +345,9 @@ impl Reason {
                 "install metrics-server or check it; the number changes again when it answers"
             }
             Self::CertificateExpiring => "renew the certificate in the named Secret",
+            Self::NotEnforced => {
+                "install a network plugin that enforces policies, or remove a policy that allows more"
+            }
             Self::DependencyNotReady => "check the named component",
             Self::Degraded => "wait, and check the named node if this lasts",
             Self::AwaitingPromotion => "run `orlop release promote`, or `orlop release abort`",

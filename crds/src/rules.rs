@@ -78,6 +78,8 @@ pub(crate) const ORIGIN: &str = concat!(
 /// IP address or a range in CIDR notation. The operator checks the numbers.
 pub(crate) const ADDRESS_RANGE: &str =
     "^([0-9]{1,3}(\\.[0-9]{1,3}){3}(/[0-9]{1,2})?|[0-9a-f]*:[0-9a-f:]+(/[0-9]{1,3})?)$";
+/// Destination of `egress`: a word, or an [`ADDRESS_RANGE`]. The operator checks the numbers.
+pub(crate) const NETWORK: &str = "^(Internet|ApiServer|[0-9a-f]*[.:][0-9a-f.:]+(/[0-9]{1,3})?)$";
 /// Prefix of the keys in a cache. A `{` would change the slot of a key.
 pub(crate) const KEY_PREFIX: &str = "^[-a-zA-Z0-9_.:/]+$";
 /// The letters of Valkey's `notify-keyspace-events`.
@@ -452,6 +454,7 @@ pub fn pattern_meaning(pattern: &str) -> Option<&'static str> {
             "an origin such as https://shop.example.com, http://localhost:5173 or https://*.example.com, or '*'"
         }
         ADDRESS_RANGE => "an IP address, or a range of addresses such as 10.0.0.0/8",
+        NETWORK => "Internet, ApiServer, an IP address, or a range such as 203.0.113.0/24",
         KEY_PREFIX => "letters, digits and the characters - _ . : /",
         orlop_contract::kafka::NAME => {
             "letters, digits and the characters - . _, not starting with - or ."

@@ -2,7 +2,7 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 
-use crate::{ConditionType, PruneRecord, RootCause};
+use crate::{ConditionType, Flow, PruneRecord, RootCause};
 
 /// The status fields that all kinds share. [`status!`](crate::status!) declares and implements
 /// them.
@@ -12,8 +12,11 @@ pub trait CommonStatus {
     fn cause(&self) -> Option<&RootCause>;
     fn pruning(&self) -> &[PruneRecord];
     fn summary(&self) -> Option<&str>;
+    fn flows(&self) -> &[Flow];
+    fn broken_rules(&self) -> &[String];
+    fn set_broken_rules(&mut self, rules: Vec<String>);
 
-    /// Replaces all shared fields except `summary`, which each kind counts itself.
+    /// Replaces the fields that the engine sets in each pass.
     fn set_common(
         &mut self,
         observed_generation: Option<i64>,
@@ -54,8 +57,8 @@ macro_rules! status {
             #[serde(default, skip_serializing_if = "Option::is_none")]
             pub observed_generation: Option<i64>,
             /// State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
-            /// `Released`, a service with `scale` adds `ScalingActive`, and a database with `backup`
-            /// adds `DataProtected`.
+            /// `Released`, a service with `scale` adds `ScalingActive`, a database with `backup` adds
+            /// `DataProtected`, and what writes NetworkPolicies adds `Isolated`.
             #[serde(default, skip_serializing_if = "Vec::is_empty")]
             #[schemars(extend(
                 "x-kubernetes-list-type" = "map",
@@ -72,6 +75,12 @@ macro_rules! status {
             /// Number of ready parts and of all parts, for example `3/3`.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             pub summary: Option<String>,
+            /// Connections that the pods of this object need. NetworkPolicies are written from them.
+            #[serde(default, skip_serializing_if = "Vec::is_empty")]
+            pub flows: Vec<$crate::Flow>,
+            /// Rules of the environment that the running spec breaks, because it is older than they are.
+            #[serde(default, skip_serializing_if = "Vec::is_empty")]
+            pub broken_rules: Vec<String>,
             $($field)*
         }
 
@@ -96,6 +105,18 @@ macro_rules! status {
 
             fn summary(&self) -> Option<&str> {
                 self.summary.as_deref()
+            }
+
+            fn flows(&self) -> &[$crate::Flow] {
+                &self.flows
+            }
+
+            fn broken_rules(&self) -> &[String] {
+                &self.broken_rules
+            }
+
+            fn set_broken_rules(&mut self, rules: Vec<String>) {
+                self.broken_rules = rules;
             }
 
             fn set_common(

@@ -968,6 +968,68 @@ spec:
                   type: string
                 maxItems: 64
                 type: array
+              egress:
+                description: |-
+                  Destinations that isolated pods may connect to, beside the components that they use. A change
+                  alone starts no release. Default: none.
+                items:
+                  properties:
+                    application:
+                      description: "AppPlatform whose edge is reached. Default: none."
+                      maxLength: 30
+                      minLength: 1
+                      pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                    component:
+                      description: "Component of `application` that is reached instead of its edge. Default: none."
+                      maxLength: 20
+                      minLength: 1
+                      pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                    namespace:
+                      description: |-
+                        Namespace of `application`. Without `application`, all pods of this namespace that admit
+                        the connection. Default: the own namespace.
+                      maxLength: 63
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                    network:
+                      description: |-
+                        `Internet` for all public addresses, `ApiServer` for the API of Kubernetes, or addresses
+                        outside the cluster, such as `203.0.113.0/24`. Default: none.
+                      maxLength: 43
+                      minLength: 2
+                      pattern: ^(Internet|ApiServer|[0-9a-f]*[.:][0-9a-f.:]+(/[0-9]{1,3})?)$
+                      type: string
+                    ports:
+                      description: |-
+                        Ports of the destination. For pods, these are the ports of their containers and not those of
+                        a Service. Default: all.
+                      items:
+                        format: int32
+                        maximum: 65535.0
+                        minimum: 1.0
+                        type: integer
+                      maxItems: 16
+                      minItems: 1
+                      type: array
+                    protocol:
+                      description: "Protocol of `ports`. Default: TCP."
+                      enum:
+                      - TCP
+                      - UDP
+                      type: string
+                  type: object
+                  x-kubernetes-validations:
+                  - message: either `network` must be set, or `application` or `namespace`
+                    rule: has(self.network) != (has(self.application) || has(self.__namespace__))
+                  - message: "`component` must only be set with `application`, and not with `namespace`"
+                    rule: "!has(self.component) || has(self.application) && !has(self.__namespace__)"
+                  - message: "`ports` must not be set with `application` or 'ApiServer', and `protocol` needs `ports`"
+                    rule: "has(self.ports) ? !has(self.application) && (!has(self.network) || self.network != 'ApiServer') : !has(self.protocol)"
+                maxItems: 32
+                type: array
               env:
                 description: |-
                   Environment variables. They override those of `envFrom` and `uses`. A changed Secret or
@@ -2795,6 +2857,13 @@ spec:
               activeRevision:
                 description: Revision that gets the requests, or takes the jobs.
                 type: string
+              brokenRules:
+                description: >-
+                  Rules of the environment that the running spec breaks, because it is older than
+                  they are.
+                items:
+                  type: string
+                type: array
               cause:
                 description: Root cause while the object is not ready. Absent when it is ready.
                 properties:
@@ -2817,6 +2886,7 @@ spec:
                     enum:
                     - NameTaken
                     - InvalidSpec
+                    - RuleBroken
                     - ApplyFailed
                     - QuotaExceeded
                     - PodsForbidden
@@ -2852,6 +2922,7 @@ spec:
                     - StatisticsMissing
                     - MetricsMissing
                     - CertificateExpiring
+                    - NotEnforced
                     - DependencyNotReady
                     - Degraded
                     - Forming
@@ -2898,8 +2969,8 @@ spec:
               conditions:
                 description: |-
                   State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
-                  `Released`, a service with `scale` adds `ScalingActive`, and a database with `backup`
-                  adds `DataProtected`.
+                  `Released`, a service with `scale` adds `ScalingActive`, a database with `backup` adds
+                  `DataProtected`, and what writes NetworkPolicies adds `Isolated`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API
@@ -2996,6 +3067,31 @@ spec:
               endpoint:
                 description: Address inside the cluster.
                 type: string
+              flows:
+                description: >-
+                  Connections that the pods of this object need. NetworkPolicies are written from
+                  them.
+                items:
+                  description: Connections that pods open or accept.
+                  properties:
+                    from:
+                      description: |-
+                        Who opens them: pods such as `AppService/shop-web`, or `operator`, `monitoring` or `anywhere`.
+                        `clients` stands for all pods that use this object.
+                      type: string
+                    ports:
+                      description: |-
+                        Ports, such as `5432,6432`, `123/UDP` or `all`. Absent if the pods use an object, and so have
+                        the flows of its `clients`.
+                      type: string
+                    to:
+                      description: Who accepts them.
+                      type: string
+                  required:
+                  - from
+                  - to
+                  type: object
+                type: array
               hold:
                 description: Reason why the declared revision is held back. Absent if it is not.
                 properties:

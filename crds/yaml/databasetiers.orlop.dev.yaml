@@ -499,6 +499,13 @@ spec:
                 required:
                 - name
                 type: object
+              brokenRules:
+                description: >-
+                  Rules of the environment that the running spec breaks, because it is older than
+                  they are.
+                items:
+                  type: string
+                type: array
               cause:
                 description: Root cause while the object is not ready. Absent when it is ready.
                 properties:
@@ -521,6 +528,7 @@ spec:
                     enum:
                     - NameTaken
                     - InvalidSpec
+                    - RuleBroken
                     - ApplyFailed
                     - QuotaExceeded
                     - PodsForbidden
@@ -556,6 +564,7 @@ spec:
                     - StatisticsMissing
                     - MetricsMissing
                     - CertificateExpiring
+                    - NotEnforced
                     - DependencyNotReady
                     - Degraded
                     - Forming
@@ -577,8 +586,8 @@ spec:
               conditions:
                 description: |-
                   State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
-                  `Released`, a service with `scale` adds `ScalingActive`, and a database with `backup`
-                  adds `DataProtected`.
+                  `Released`, a service with `scale` adds `ScalingActive`, a database with `backup` adds
+                  `DataProtected`, and what writes NetworkPolicies adds `Isolated`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API
@@ -663,6 +672,31 @@ spec:
               endpoint:
                 description: Address inside the cluster, without credentials.
                 type: string
+              flows:
+                description: >-
+                  Connections that the pods of this object need. NetworkPolicies are written from
+                  them.
+                items:
+                  description: Connections that pods open or accept.
+                  properties:
+                    from:
+                      description: |-
+                        Who opens them: pods such as `AppService/shop-web`, or `operator`, `monitoring` or `anywhere`.
+                        `clients` stands for all pods that use this object.
+                      type: string
+                    ports:
+                      description: |-
+                        Ports, such as `5432,6432`, `123/UDP` or `all`. Absent if the pods use an object, and so have
+                        the flows of its `clients`.
+                      type: string
+                    to:
+                      description: Who accepts them.
+                      type: string
+                  required:
+                  - from
+                  - to
+                  type: object
+                type: array
               observedGeneration:
                 description: Generation of the spec that this status describes.
                 format: int64

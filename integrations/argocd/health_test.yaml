@@ -119,3 +119,11 @@ tests:
   healthStatus:
     status: Degraded
     message: "noon/Restore/noon: the Job has failed"
+- inputPath: testdata/environment-claimed.yaml
+  healthStatus:
+    status: Degraded
+    message: "shop/Namespace/shop: belongs to Environment/production"
+- inputPath: testdata/environment-namespace-ready.yaml
+  healthStatus:
+    status: Healthy
+    message: "the namespace has the settings"

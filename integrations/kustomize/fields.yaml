@@ -84,6 +84,10 @@ nameReference:
   - {group: orlop.dev, kind: DatabaseTier, path: spec/backup/store/s3/secretName}
   - {group: orlop.dev, kind: DatabaseTier, path: spec/external/secretName}
   - {group: orlop.dev, kind: DatabaseTier, path: spec/imagePullSecrets/name}
+  - {group: orlop.dev, kind: Environment, path: spec/defaults/backupStore/encryptionSecretName}
+  - {group: orlop.dev, kind: Environment, path: spec/defaults/backupStore/s3/secretName}
+  - {group: orlop.dev, kind: EnvironmentNamespace, path: spec/defaults/backupStore/encryptionSecretName}
+  - {group: orlop.dev, kind: EnvironmentNamespace, path: spec/defaults/backupStore/s3/secretName}
   - {group: orlop.dev, kind: Restore, path: spec/from/store/encryptionSecretName}
   - {group: orlop.dev, kind: Restore, path: spec/from/store/s3/secretName}
   - {group: orlop.dev, kind: WorkerPool, path: spec/env/secretKeyRef/name}

@@ -53,3 +53,42 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 true
 {{- end -}}
 {{- end -}}
+
+{{/* Not empty if the operator reconciles Environments. They need rights in the whole cluster. */}}
+{{- define "orlop.hasEnvironments" -}}
+{{- if and .Values.operator.environments (not .Values.operator.watchNamespaces) }}true{{ end }}
+{{- end }}
+
+{{/* What the viewers and the deployers of an Environment may read. */}}
+{{- define "orlop.viewRules" -}}
+- apiGroups: [orlop.dev]
+  resources: [appplatforms, appservices, backups, brokertiers, cachetiers, databasetiers, environmentnamespaces, restores, workerpools]
+  verbs: [get, list, watch]
+- apiGroups: [""]
+  resources: [configmaps, events, limitranges, persistentvolumeclaims, pods, resourcequotas, services]
+  verbs: [get, list, watch]
+- apiGroups: [""]
+  resources: [namespaces, pods/log]
+  verbs: [get]
+- apiGroups: [apps]
+  resources: [controllerrevisions, deployments, replicasets, statefulsets]
+  verbs: [get, list, watch]
+- apiGroups: [autoscaling]
+  resources: [horizontalpodautoscalers]
+  verbs: [get, list, watch]
+- apiGroups: [batch]
+  resources: [cronjobs, jobs]
+  verbs: [get, list, watch]
+- apiGroups: [discovery.k8s.io]
+  resources: [endpointslices]
+  verbs: [get, list, watch]
+- apiGroups: [events.k8s.io]
+  resources: [events]
+  verbs: [get, list, watch]
+- apiGroups: [networking.k8s.io]
+  resources: [ingresses, networkpolicies]
+  verbs: [get, list, watch]
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [get, list, watch]
+{{- end }}

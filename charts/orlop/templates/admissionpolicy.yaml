@@ -24,6 +24,17 @@ spec:
       operations: [CREATE, UPDATE, DELETE]
       resources: ["*"]
       scope: "*"
+    # The operator has these rights only to grant them to the deployers of Environments.
+    - apiGroups: [orlop.dev]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE, DELETE]
+      resources: [appplatforms, backups, restores]
+      scope: "*"
+    - apiGroups: [""]
+      apiVersions: ["*"]
+      operations: [CONNECT]
+      resources: [pods/portforward]
+      scope: "*"
   matchConditions:
   - name: operator
     expression: request.userInfo.username == "system:serviceaccount:{{ .Release.Namespace }}:{{ include "orlop.serviceAccount" . }}"
@@ -41,10 +52,17 @@ spec:
   - expression: {{ printf "!(request.namespace in %s)" (toJson .) | quote }}
     message: the namespace is in rbac.admissionPolicy.protectedNamespaces of Orlop's chart
   {{- end }}
-  - expression: variables.kind != 'Pod'
+  - expression: request.resource.resource != 'pods'
     message: the operator of Orlop does not change pods
+  - expression: request.kind.group != 'orlop.dev'
+    message: the operator of Orlop does not change applications, backups and restores
   - expression: >-
-      oldObject == null ||
+      variables.kind != 'Namespace' || oldObject == null || object != null &&
+      [object, oldObject].all(it, it.metadata.labels.all(key, key == 'pod-security.kubernetes.io/enforce' ||
+        object.metadata.labels[?key] == oldObject.metadata.labels[?key]))
+    message: the operator of Orlop changes no label of a namespace but its Pod Security level
+  - expression: >-
+      oldObject == null || variables.kind == 'Namespace' ||
       oldObject.metadata.?labels.orValue({}).exists(key, key in ['orlop.dev/owner', 'orlop.dev/owner-kind']) ||
       oldObject.metadata.?ownerReferences.orValue([]).exists(owner, owner.apiVersion.startsWith('orlop.dev/'))
     message: the operator of Orlop changes only objects that it has created
@@ -52,9 +70,13 @@ spec:
       object == null || variables.kind != 'Secret' || object.?type.orValue('') != 'kubernetes.io/service-account-token'
     message: the operator of Orlop creates no tokens of ServiceAccounts
   - expression: >-
-      object == null || variables.kind != 'RoleBinding' || object.roleRef.kind == 'Role' &&
+      object == null || variables.kind != 'RoleBinding' ||
+      {{- if include "orlop.hasEnvironments" . }}
+      object.roleRef.kind == 'ClusterRole' && object.roleRef.name in ['orlop-environment-deploy', 'orlop-environment-view'] ||
+      {{- end }}
+      object.roleRef.kind == 'Role' &&
       object.?subjects.orValue([]).all(it, it.kind == 'ServiceAccount' && it.namespace == request.namespace)
-    message: the operator of Orlop grants only Roles, and only to ServiceAccounts of the same namespace
+    message: the operator of Orlop grants only Roles to ServiceAccounts of the same namespace, and the roles of Environments
   - expression: >-
       variables.pods.all(pod,
         !pod.?hostNetwork.orValue(false) && !pod.?hostPID.orValue(false) && !pod.?hostIPC.orValue(false) &&

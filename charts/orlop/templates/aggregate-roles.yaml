@@ -10,7 +10,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [orlop.dev]
-  resources: [appplatforms, appservices, backups, brokertiers, cachetiers, databasetiers, restores, workerpools]
+  resources: [appplatforms, appservices, backups, brokertiers, cachetiers, databasetiers, environmentnamespaces, restores, workerpools]
   verbs: [get, list, watch]
 - apiGroups: [orlop.dev]
   resources:

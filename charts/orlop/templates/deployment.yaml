@@ -58,6 +58,18 @@ spec:
         {{- range .Values.operator.watchNamespaces }}
         - --watch-namespace={{ . }}
         {{- end }}
+        {{- if include "orlop.hasEnvironments" . }}
+        - --environments
+        {{- end }}
+        {{- range .Values.networkPolicy.monitoringNamespaces }}
+        - --monitoring-namespace={{ . }}
+        {{- end }}
+        {{- range .Values.networkPolicy.apiServerPorts }}
+        - --api-server-port={{ . }}
+        {{- end }}
+        {{- range .Values.networkPolicy.apiServerCIDRs }}
+        - --api-server-cidr={{ . }}
+        {{- end }}
         env:
         {{- range $name := list "edge" "postgres" "rabbitmq" "valkey" "worker" "api" "cache" "kafka" "kafkaRuntime" }}
         - name: ORLOP_{{ snakecase $name | upper }}_IMAGE

@@ -90,6 +90,8 @@ pub(crate) enum Verb {
     Status(Status),
     /// Explain why an object is not ready: cause, fix, line, effect on users, and how to undo
     Why(Why),
+    /// Show environments: their applications, the use of their quotas, and whether the next releases fit
+    Env(crate::env::Args),
     /// Show the release of a new revision, and promote, abort, undo or pause it
     #[command(subcommand, after_help = RELEASE_HELP)]
     Release(Release),
@@ -158,6 +160,9 @@ pub(crate) struct Plan {
     /// Format of the plan
     #[arg(short, long, value_enum, default_value_t = PlanFormat::Text)]
     pub(crate) output: PlanFormat,
+    /// List all connections that isolation allows, or would allow; default: only those that change
+    #[arg(long)]
+    pub(crate) flows: bool,
     /// Plan to take over fields that another tool has set
     #[arg(long)]
     pub(crate) force_conflicts: bool,

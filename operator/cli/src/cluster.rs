@@ -187,7 +187,7 @@ fn resource(kind: &str) -> ApiResource {
 /// the kind then, and its roles do not allow the list.
 pub(crate) fn lacks_kind(kind: &str, error: &kube::Error) -> bool {
     let is_refused = matches!(error, kube::Error::Api(status) if matches!(status.code, 403 | 404));
-    is_refused && AnyObject::TASKS.contains(&kind)
+    is_refused && (AnyObject::TASKS.contains(&kind) || kind == "EnvironmentNamespace")
 }
 
 /// Whether another read fails as well: the object is gone, or the user may not read it.

@@ -5,7 +5,7 @@ use orlop_plan::labels;
 
 /// Label selector of the Deployments and the pods of all operators.
 pub(crate) fn selector() -> String {
-    format!("{}=orlop-operator", labels::NAME)
+    format!("{}={}", labels::NAME, labels::OPERATOR)
 }
 
 pub(crate) fn container(operator: &Deployment) -> Option<&Container> {

@@ -5,7 +5,7 @@
 //! and `release` show what the operator reports. `queue` shows and moves messages of brokers.
 //! `cache` shows the nodes and the hot keys of caches, and asks for failovers. `job` starts jobs and
 //! lists their runs. `db` shows, backs up and restores databases, and connects to them. `client` generates
-//! what the clients of an API need. `doctor` checks a cluster and the installation.
+//! what the clients of an API need. `env` shows environments. `doctor` checks a cluster and the installation.
 //!
 //! Results go to standard output, everything else to standard error. Scripts can rely on the exit codes:
 //! see [`Failure`].
@@ -18,6 +18,7 @@ mod cluster;
 mod db;
 mod doctor;
 mod encoding;
+mod env;
 mod failure;
 mod forward;
 mod init;
@@ -82,6 +83,7 @@ fn run(args: Args) -> Result<ExitCode, Failure> {
         Verb::Apply(apply) => cluster::block_on(apply::run(&apply, connection)),
         Verb::Doctor(doctor) => cluster::block_on(doctor::run(&doctor, connection)),
         Verb::Status(status) => cluster::block_on(status::run(&status, connection)),
+        Verb::Env(verb) => cluster::block_on(env::run(&verb, connection)),
         Verb::Why(why) => cluster::block_on(why::run(&why, connection)),
         Verb::Release(verb) => cluster::block_on(release::run(&verb, connection)),
         Verb::Job(verb) => cluster::block_on(job::run(&verb, connection)),

@@ -120,7 +120,7 @@ fn validate(sources: Vec<Source>) -> Result<Manifests, Failure> {
             let describe = |violation: &Violation| source.describe(document, violation);
             if !always.is_empty() {
                 mistakes.extend(always.iter().chain(&if_new).map(describe));
-            } else if is_own && !matches!(When::of(&value), When::Never(_)) {
+            } else if is_own && !is_setting(&value) && !matches!(When::of(&value), When::Never(_)) {
                 let if_new = if_new.iter().map(describe).collect();
                 objects.push(Manifest::new(&value, if_new)?);
             } else {
@@ -143,6 +143,13 @@ fn validate(sources: Vec<Source>) -> Result<Manifests, Failure> {
         objects,
         others,
     })
+}
+
+/// Whether an object is one of an environment. It is validated, but then applied like a Namespace or a
+/// ResourceQuota: before the applications, and without a forecast of its effects.
+fn is_setting(value: &Value) -> bool {
+    let kind = value["kind"].as_str().and_then(orlop_plan::Kind::parse);
+    kind.is_some_and(orlop_plan::Kind::is_only_for_environments)
 }
 
 impl Manifests {

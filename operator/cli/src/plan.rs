@@ -10,6 +10,7 @@ mod cache_nodes;
 mod changes;
 mod database;
 mod document;
+mod environment;
 mod fields;
 mod forecast;
 mod namespace;
@@ -34,7 +35,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use self::{
-    document::{Component, Document, Input, OtherObject, SCHEMA_VERSION},
+    document::{Component, Document, FlowChange, Input, OtherObject, SCHEMA_VERSION},
     forecast::Forecasts,
 };
 use crate::{
@@ -68,7 +69,12 @@ pub(crate) async fn run(args: &Plan, connection: &Connection) -> Result<ExitCode
         force_conflicts: args.force_conflicts || args.field_manager.is_some(),
         field_manager: args.field_manager.clone(),
     };
-    let document = make(&cluster, &delivery, input).await?;
+    let mut document = make(&cluster, &delivery, input).await?;
+    if !args.flows && args.output != PlanFormat::Json {
+        document
+            .flows
+            .retain(|it| it.isolated && it.change != FlowChange::Unchanged);
+    }
     match args.output {
         PlanFormat::Text => output::print(&text::plain(&document)),
         PlanFormat::Json => output::print_value(&document, Format::Json),
@@ -125,7 +131,7 @@ async fn make(
         declared.push(stored);
     }
     let operators = read::operators(cluster).await?;
-    let (mut components, mut versions) = (Vec::new(), Vec::new());
+    let (mut components, mut flows, mut versions) = (Vec::new(), Vec::new(), Vec::new());
     let mut has_settings = true;
     for (name, declared) in by_namespace {
         let settings = read::settings(&operators, name);
@@ -146,6 +152,7 @@ async fn make(
         let manager = input.field_manager.as_deref();
         add_foreign_fields(&mut changed, &declared, manager.unwrap_or(FIELD_MANAGER));
         components.extend(changed);
+        flows.extend(environment::flows(&forecasts));
         let own = declared.iter().filter(|object| object.kind().is_own());
         versions.extend(own.map(|object| {
             let live = namespace.objects.get(&object.name());
@@ -160,13 +167,9 @@ async fn make(
     // The plan stays valid when such a namespace is created.
     let missing = dry_runs.missing_namespaces.iter();
     objects.extend(missing.map(|name| others::missing_namespace(name)));
-    Ok(Document::new(
-        components,
-        objects,
-        has_settings,
-        input,
-        fingerprint,
-    ))
+    let mut document = Document::new(components, objects, has_settings, input, fingerprint);
+    document.flows = flows;
+    Ok(document)
 }
 
 /// `declared` are the results of the dry runs.

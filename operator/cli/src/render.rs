@@ -87,7 +87,11 @@ fn render(
         _ => Ok(Vec::new()),
     };
     let mut objects = Vec::new();
-    for object in created? {
+    // The policies of an application follow from the status of its running components.
+    for object in created?
+        .into_iter()
+        .filter(|it| it.kind() != Kind::NetworkPolicy)
+    {
         let mut value = object.to_value().map_err(anyhow::Error::from)?;
         if let (Object::Secret(_), Some(fields)) = (&object, value.as_object_mut()) {
             // Generated passwords are not those of the cluster, and copies have the user's values.

@@ -99,7 +99,8 @@ impl Writer<'_> {
 
     /// As [`Self::apply_all`], but only if the API server has the owner and is not deleting it.
     pub(crate) async fn apply_for_live_owner(&self, kind: Kind, writes: Vec<Write>) -> Applied {
-        let found = call(self.api(kind).get_metadata_opt(self.owner.name)).await;
+        let owner = ObjectName::new(kind, self.owner.name);
+        let found = call(self.api(&owner).get_metadata_opt(&owner.name)).await;
         let stopped = match found.map(|found| found.map(|found| found.metadata)) {
             Ok(Some(found))
                 if found.deletion_timestamp.is_none()
@@ -108,7 +109,7 @@ impl Writer<'_> {
                 return self.apply_all(writes).await;
             }
             Ok(_) => Stop::Stale,
-            Err(source) => stop("read", &ObjectName::new(kind, self.owner.name), source),
+            Err(source) => stop("read", &owner, source),
         };
         Applied {
             effects: Vec::new(),
@@ -134,7 +135,7 @@ impl Writer<'_> {
 
     async fn create(&self, object: Object) -> Result<Option<Effect>, Stop> {
         let target = object.name();
-        let found = call(self.api(target.kind).get_metadata_opt(&target.name)).await;
+        let found = call(self.api(&target).get_metadata_opt(&target.name)).await;
         let Some(found) = found.map_err(|source| stop("read", &target, source))? else {
             return self.apply(object, None).await;
         };
@@ -246,7 +247,7 @@ impl Writer<'_> {
     /// patch removes all fields that are not desired and replaces whole lists. It also clears the
     /// owners of all fields, so that the next apply owns them.
     async fn replace(&self, target: &ObjectName, body: &Value) -> Result<Option<String>, Stop> {
-        let live = call(self.api(target.kind).get(&target.name)).await;
+        let live = call(self.api(target).get(&target.name)).await;
         let live = live.map_err(|source| stop("read", target, source))?;
         let mut body = body.clone();
         // Kubernetes adds fields to the spec of a Job, and they cannot be changed.
@@ -276,7 +277,7 @@ impl Writer<'_> {
             }),
             ..DeleteParams::default()
         };
-        let api = self.api(target.kind);
+        let api = self.api(&target);
         let deleted = call(api.delete(&target.name, &parameters)).await;
         if let Err(source) = deleted {
             return match WriteFailure::from(source) {
@@ -287,7 +288,7 @@ impl Writer<'_> {
         self.count(target.kind, "delete");
         Ok(Some(Effect::Deleted {
             kind: target.kind,
-            key: ObjectKey::new(self.owner.namespace, &target.name),
+            key: ObjectKey::named(&target, self.owner.namespace),
             uid,
         }))
     }
@@ -306,7 +307,7 @@ impl Writer<'_> {
         parameters: &PatchParams,
         patch: &Patch<&Value>,
     ) -> Result<DynamicObject, CallError> {
-        call(self.api(target.kind).patch(&target.name, parameters, patch)).await
+        call(self.api(target).patch(&target.name, parameters, patch)).await
     }
 
     /// `None` if the version of the object did not change.
@@ -326,9 +327,12 @@ impl Writer<'_> {
         Some(Effect::Applied { kind, version })
     }
 
-    fn api(&self, kind: Kind) -> Api<DynamicObject> {
-        let resource = kind.api_resource();
-        Api::namespaced_with(self.client.clone(), self.owner.namespace, &resource)
+    fn api(&self, target: &ObjectName) -> Api<DynamicObject> {
+        let (client, resource) = (self.client.clone(), target.kind.api_resource());
+        match target.namespace(self.owner.namespace) {
+            "" => Api::all_with(client, &resource),
+            namespace => Api::namespaced_with(client, namespace, &resource),
+        }
     }
 
     fn count(&self, kind: Kind, operation: &'static str) {

@@ -2,6 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use orlop_contract::address::Range;
 use orlop_plan::Images;
 use orlop_telemetry::{any_address, logs};
 
@@ -37,6 +38,13 @@ pub struct Args {
     #[arg(long)]
     pub watch_namespace: Vec<String>,
 
+    /// Reconcile Environments. It needs rights in the whole cluster, so not with --watch-namespace
+    #[arg(long, conflicts_with = "watch_namespace")]
+    pub environments: bool,
+
+    #[command(flatten)]
+    pub network: NetworkArgs,
+
     /// DNS suffix of the cluster
     #[arg(long, default_value = "cluster.local")]
     pub cluster_domain: String,
@@ -62,6 +70,22 @@ pub struct Args {
     /// Log filter, for example info,kube=debug
     #[arg(long, env = "ORLOP_LOG", default_value = "info")]
     pub log_filter: String,
+}
+
+/// What the NetworkPolicies of isolated applications allow beside the declared flows.
+#[derive(Clone, Debug, clap::Args)]
+pub struct NetworkArgs {
+    /// Namespace whose pods may read the metrics of isolated applications. Can be repeated
+    #[arg(long)]
+    pub monitoring_namespace: Vec<String>,
+
+    /// Port of the API server, for isolated pods that need it. Can be repeated
+    #[arg(long, default_values_t = [443, 6443])]
+    pub api_server_port: Vec<u16>,
+
+    /// Addresses of the API server, for isolated pods that need it. Can be repeated [default: all]
+    #[arg(long, value_parser = |text: &str| Range::parse(text).ok_or("not a range of IP addresses"))]
+    pub api_server_cidr: Vec<Range>,
 }
 
 /// Default images. Without a value, every spec must contain the image.

@@ -3,9 +3,10 @@
 use std::fmt;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use orlop_plan::Kind;
+use orlop_plan::{Kind, ObjectName};
 
-/// Namespace and name. Unique among the objects of one kind.
+/// Namespace and name. Unique among the objects of one kind. An object of the whole cluster has an
+/// empty namespace.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct ObjectKey {
     pub(crate) namespace: String,
@@ -21,6 +22,11 @@ impl ObjectKey {
             namespace: namespace.to_owned(),
             name: name.to_owned(),
         }
+    }
+
+    /// Key of an object that an object in the namespace `own` names.
+    pub(crate) fn named(name: &ObjectName, own: &str) -> Self {
+        Self::new(name.namespace(own), &name.name)
     }
 
     pub(crate) fn of(metadata: &ObjectMeta) -> Self {

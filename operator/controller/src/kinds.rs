@@ -1,6 +1,7 @@
 //! The kinds with a controller.
 
-use orlop_plan::{Kind, Reconcile};
+use orlop_crds::CommonStatus;
+use orlop_plan::{Kind, Neighbour, Reconcile};
 
 use crate::informers::Watched;
 
@@ -11,6 +12,12 @@ pub(crate) trait Primary: Reconcile + Watched {
     /// Name of the controller in metrics and logs: the kind in lowercase, as in the field manager.
     fn controller() -> &'static str {
         Self::FIELD_MANAGER.trim_start_matches("orlop-")
+    }
+
+    /// What the other objects in the namespace know about this one.
+    fn neighbour(&self) -> Neighbour {
+        let status = self.status().map(|it| it as &dyn CommonStatus);
+        Neighbour::new(Self::KIND, self.meta(), status)
     }
 }
 

@@ -10,7 +10,10 @@ use k8s_openapi::{
 };
 use kube::{Api, Client, Resource, api::ListParams};
 use orlop_crds::Restore;
-use orlop_plan::{Entropy, Kind, Object, ObjectName, Observed, Owner, Reconcile as _, Reconciler};
+use orlop_plan::{
+    Entropy, Kind, Object, ObjectName, Observed, Owner, Reconcile as _, Reconciler, Surroundings,
+    application_of,
+};
 use serde::de::DeserializeOwned;
 
 use crate::{
@@ -67,12 +70,13 @@ pub(crate) async fn observe<K: Primary>(
         endpoint_slices: of_owner(informers, &owner),
         quotas: quotas.into_iter().map(Arc::unwrap_or_clone).collect(),
         restores: restores(informers, &reader),
+        surroundings: surroundings(object, informers),
         entropy: Entropy::new(rand::random()),
         ..Observed::of_owner(children, &owner)
     };
     observed.cluster = context.cluster.read(&observed).await?;
-    for ObjectName { kind, name } in references {
-        if let Some(object) = informers.get(kind, &ObjectKey::new(namespace, &name)) {
+    for name in references {
+        if let Some(object) = informers.get(name.kind, &ObjectKey::named(&name, namespace)) {
             observed.add(object, &owner);
         }
     }
@@ -98,6 +102,23 @@ pub(crate) async fn observe<K: Primary>(
     let sources = reconciler.sources(&observed);
     observed.snapshots = pollers.snapshots(&reader, sources);
     Ok(observed)
+}
+
+fn surroundings<K: Primary>(object: &K, informers: &Informers) -> Surroundings {
+    let namespace = object.meta().namespace.as_deref().unwrap_or_default();
+    let application = application_of(K::KIND, object.meta());
+    let mut surroundings = Surroundings {
+        environment: informers.store().get(&ObjectKey::new(namespace, namespace)),
+        application: application
+            .and_then(|it| informers.store().get(&ObjectKey::new(namespace, &it))),
+        ..Surroundings::default()
+    };
+    if object.needs_neighbours() {
+        surroundings.neighbours = informers.neighbours(namespace);
+        surroundings.pods = informers.store().in_namespace(namespace);
+        surroundings.deployments = informers.store().in_namespace(namespace);
+    }
+    surroundings
 }
 
 /// The Restores that this object executes.

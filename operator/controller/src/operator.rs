@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
 use kube::Config;
-use orlop_plan::{Cluster, Settings};
+use orlop_plan::{Cluster, Network, Settings};
 use orlop_telemetry::{Health, Server, build, process};
 use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
@@ -47,6 +47,8 @@ impl Operator {
             no_leader_election,
             concurrency,
             watch_namespace,
+            environments,
+            network,
             cluster_domain,
             pod_ip,
             assigned_users,
@@ -69,6 +71,13 @@ impl Operator {
             assigns_users: assigned_users,
             registries: settings.images.registries(),
             pull_secrets: image_pull_secret,
+            network: Network {
+                operator_namespace: namespace.clone(),
+                monitoring_namespaces: network.monitoring_namespace,
+                api_server_ports: network.api_server_port,
+                api_server_ranges: network.api_server_cidr,
+                wait_image: Some(settings.images.edge.clone()).filter(|it| !it.is_empty()),
+            },
         };
         let context = Context {
             cluster: Arc::new(ClusterReader::new(cluster, client.clone())),
@@ -83,7 +92,7 @@ impl Operator {
         Ok(Self {
             health,
             server,
-            watches: Watches::start(&context, &watch_namespace),
+            watches: Watches::start(&context, &watch_namespace, environments),
             election,
             context,
             statistics,

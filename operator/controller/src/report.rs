@@ -91,7 +91,10 @@ async fn apply_status<K: Primary>(
     object: &K,
     status: &K::Status,
 ) -> kube::Result<PartialObjectMeta<K>> {
-    let ObjectKey { namespace, name } = ObjectKey::of(object.meta());
+    let (namespace, name) = (
+        object.meta().namespace.as_deref(),
+        ObjectKey::of(object.meta()).name,
+    );
     let body = json!({
         "apiVersion": K::api_version(&()),
         "kind": K::kind(&()),
@@ -103,7 +106,7 @@ async fn apply_status<K: Primary>(
         "status": status,
     });
     let parameters = PatchParams::apply(&format!("{}-status", K::FIELD_MANAGER)).force();
-    let mut request = Request::new(K::url_path(&(), Some(&namespace)))
+    let mut request = Request::new(K::url_path(&(), namespace))
         .patch_subresource("status", &name, &parameters, &Patch::Apply(body))
         .map_err(kube::Error::BuildRequest)?;
     request.headers_mut().insert(ACCEPT, METADATA_ONLY);
@@ -115,8 +118,9 @@ async fn apply_status<K: Primary>(
 /// The recorder of kube-runtime is not used: within six minutes it repeats the first note of a
 /// reason, so a second release would get the event of the first one.
 async fn publish<K: Primary>(client: &Client, object: &K, notices: &[Notice], identity: &str) {
-    let namespace = object.meta().namespace.clone().unwrap_or_default();
-    let api: Api<Event> = Api::namespaced(client.clone(), &namespace);
+    // Kubernetes keeps the events of objects without a namespace in `default`.
+    let namespace = object.meta().namespace.as_deref().unwrap_or("default");
+    let api: Api<Event> = Api::namespaced(client.clone(), namespace);
     for notice in notices {
         let event = event(object.object_ref(&()), notice, identity, Timestamp::now());
         let created = call(api.create(&PostParams::default(), &event)).await;

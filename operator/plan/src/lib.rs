@@ -17,6 +17,7 @@
 
 mod engine;
 pub mod explain;
+mod isolation;
 mod kinds;
 mod kube;
 mod program;
@@ -26,10 +27,12 @@ mod release;
 pub use self::{
     engine::{
         Adoption, Answer, Certificate, Cluster, ConditionUpdate, Entropy, Extent, Failure, Invalid,
-        Nodes, Notice, NoticeLevel, Observed, Password, Plan, ProbeFailure, ProbeKill, ReadFailure,
-        Readiness, Reconcile, Reconciler, Refusal, Report, Snapshot, Source, Write, Writes,
-        adds_owner_reference, admitted_changes, diff::fingerprint,
+        Neighbour, Network, Nodes, Notice, NoticeLevel, Observed, Password, Plan, ProbeFailure,
+        ProbeKill, ReadFailure, Readiness, Reconcile, Reconciler, Refusal, Report, Snapshot,
+        Source, Surroundings, Write, Writes, adds_owner_reference, admitted_changes,
+        application_of, diff::fingerprint,
     },
+    isolation::{enforcement::DeniedPort, resolve as resolve_flows},
     kinds::{
         broker::{
             self,

@@ -15,6 +15,7 @@ macro_rules! for_each_protocol {
         $with! {
             cache_proxies { source: CacheProxiesSource, }
             checks { source: ChecksSource, }
+            denied_port { source: DeniedPort, }
             kafka { source: KafkaSource, command: Kafka(KafkaTask), }
             postgres { source: PostgresSource, command: Postgres(PostgresTask), statistics: Databases, }
             rabbitmq { source: RabbitMqSource, command: RabbitMq(RabbitMqTask), }

@@ -97,7 +97,7 @@ fn an_unknown_kind_is_refused_with_the_known_kinds() {
         messages(&json!({"apiVersion": "v1", "kind": "Pod"})),
         [
             "apiVersion: must be orlop.dev/v1alpha1, but is 'v1'",
-            "kind: must be one of AppPlatform, AppService, Backup, BrokerTier, CacheTier, DatabaseTier, Restore, WorkerPool, but is 'Pod'",
+            "kind: must be one of AppPlatform, AppService, Backup, BrokerTier, CacheTier, DatabaseTier, Environment, EnvironmentNamespace, Restore, WorkerPool, but is 'Pod'",
         ]
     );
     assert_eq!(messages(&json!([])), [": must be an object, but is a list"]);

@@ -1,4 +1,4 @@
-//! Ranges of IP addresses, by which the edge and the API recognise trusted proxies.
+//! Ranges of IP addresses, for trusted proxies and for NetworkPolicies.
 
 use std::{
     fmt,
@@ -40,6 +40,12 @@ impl Range {
     pub fn contains(self, address: IpAddr) -> bool {
         masked(address, self.free) == self.first
     }
+
+    /// The form with the number of bits, also for one address: `192.0.2.1/32`.
+    #[must_use]
+    pub fn cidr(self) -> String {
+        format!("{}/{}", self.first, width(self.first) - self.free)
+    }
 }
 
 /// The shortest form. nginx refuses some others, such as `1:2:3:4:5:6:7::` and `255.255.255.255/32`.
@@ -47,7 +53,7 @@ impl fmt::Display for Range {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.free {
             0 => write!(f, "{}", self.first),
-            free => write!(f, "{}/{}", self.first, width(self.first) - free),
+            _ => f.write_str(&self.cidr()),
         }
     }
 }

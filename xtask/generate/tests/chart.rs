@@ -278,6 +278,8 @@ fn the_chart_contains_all_definitions_and_keeps_them_when_it_is_removed() {
             "BrokerTier",
             "CacheTier",
             "DatabaseTier",
+            "EnvironmentNamespace",
+            "Environment",
             "Restore",
             "WorkerPool"
         ]

@@ -55,27 +55,18 @@ spec:
                         ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                       type: string
                     auth:
-                      description: "Tokens that identify callers for the access rules. Default: every caller is `anonymous`."
+                      description: See `appservices.spec.api.auth`.
                       properties:
                         accessTtl:
-                          description: |-
-                            Lifetime of a user's access token, from 1s to 24h. A logout or a new role has its full
-                            effect after this time. Default: 10m.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
                         administratorSecretName:
-                          description: |-
-                            Secret with the keys `email` and `password`. While no user has the role `admin`, the API
-                            creates one with them. Default: none.
                           maxLength: 253
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           type: string
                         claims:
-                          description: |-
-                            Fields and relations of a user that its tokens contain as claims, also those with
-                            `readRoles`. Default: none.
                           items:
                             maxLength: 40
                             minLength: 1
@@ -85,12 +76,10 @@ spec:
                           type: array
                           x-kubernetes-list-type: set
                         issuers:
-                          description: "External issuers, such as Keycloak or Auth0. Default: none."
                           items:
                             description: External issuer of tokens.
                             properties:
                               algorithms:
-                                description: "Accepted algorithms of signatures. Default: `RS256`."
                                 items:
                                   description: Algorithm of a signature with a public key (RFC 7518 and RFC 8037).
                                   enum:
@@ -108,40 +97,30 @@ spec:
                                 type: array
                                 x-kubernetes-list-type: set
                               audience:
-                                description: Value that the claim `aud` must contain.
                                 maxLength: 300
                                 minLength: 1
                                 type: string
                               jwksUrl:
-                                description: "Address of the public keys. Default: the one that OIDC discovery finds below `url`."
                                 maxLength: 300
                                 minLength: 8
                                 pattern: ^https?://[-a-zA-Z0-9._~:/%?=&@+,]+$
                                 type: string
                               name:
-                                description: Name of the issuer in logs and metrics.
                                 maxLength: 40
                                 minLength: 1
                                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                                 type: string
                               rolesClaim:
-                                description: |-
-                                  Claim with the roles: a list, or words with spaces between them. Dots lead into objects, as
-                                  in `realm_access.roles`. Default: `roles`.
                                 maxLength: 200
                                 minLength: 1
                                 pattern: ^[!-~]+$
                                 type: string
                               subjectPrefix:
-                                description: |-
-                                  Text that access rules see before the claim `sub`, such as `google:`. With several issuers it
-                                  keeps their users apart. Default: none.
                                 maxLength: 40
                                 minLength: 1
                                 pattern: ^[!-~]+$
                                 type: string
                               url:
-                                description: Exact value of the claim `iss`.
                                 maxLength: 300
                                 minLength: 8
                                 pattern: ^https?://[-a-zA-Z0-9._~:/%?=&@+,]+$
@@ -157,19 +136,12 @@ spec:
                           - name
                           x-kubernetes-list-type: map
                         refreshTtl:
-                          description: |-
-                            Time without a refresh after which a user must log in again, from 1s to 8760h.
-                            Default: 720h.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
                         signUp:
-                          description: "Whether everybody can create a user. Default: false."
                           type: boolean
                         users:
-                          description: |-
-                            Type whose objects are the users. The API then signs them in below `/auth`. The type needs a
-                            Text `email` with a unique index, and can have an Enum `role`. Default: no own users.
                           maxLength: 30
                           minLength: 1
                           pattern: ^[A-Z][A-Za-z0-9]*$
@@ -182,21 +154,65 @@ spec:
                       pattern: ^(/[a-z0-9-]+)+$
                       type: string
                     cache:
-                      description: |-
-                        Name of the CacheTier for the types with `cache` and for rate limits. In an AppPlatform, name
-                        of the component. Default: none, and all reads go to the database.
+                      description: See `appservices.spec.api.cache`.
                       maxLength: 52
                       minLength: 1
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                       type: string
                     database:
-                      description: >-
-                        Name of the DatabaseTier that stores all objects. In an AppPlatform, name of
-                        the component.
+                      description: See `appservices.spec.api.database`.
                       maxLength: 52
                       minLength: 1
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                       type: string
+                    egress:
+                      description: See `appplatforms.spec.services.egress`.
+                      items:
+                        properties:
+                          application:
+                            maxLength: 30
+                            minLength: 1
+                            pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                          component:
+                            maxLength: 20
+                            minLength: 1
+                            pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                          namespace:
+                            maxLength: 63
+                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                          network:
+                            maxLength: 43
+                            minLength: 2
+                            pattern: ^(Internet|ApiServer|[0-9a-f]*[.:][0-9a-f.:]+(/[0-9]{1,3})?)$
+                            type: string
+                          ports:
+                            items:
+                              format: int32
+                              maximum: 65535.0
+                              minimum: 1.0
+                              type: integer
+                            maxItems: 16
+                            minItems: 1
+                            type: array
+                          protocol:
+                            enum:
+                            - TCP
+                            - UDP
+                            type: string
+                        type: object
+                        x-kubernetes-validations:
+                        - message: either `network` must be set, or `application` or `namespace`
+                          rule: has(self.network) != (has(self.application) || has(self.__namespace__))
+                        - message: "`component` must only be set with `application`, and not with `namespace`"
+                          rule: "!has(self.component) || has(self.application) && !has(self.__namespace__)"
+                        - message: "`ports` must not be set with `application` or 'ApiServer', and `protocol` needs `ports`"
+                          rule: "has(self.ports) ? !has(self.application) && (!has(self.network) || self.network != 'ApiServer') : !has(self.protocol)"
+                      maxItems: 32
+                      type: array
                     env:
                       description: See `appplatforms.spec.services.env`.
                       items:
@@ -319,29 +335,24 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     graphql:
-                      description: "Serves the types with GraphQL too, at `/graphql` below the base path. Default: only REST."
+                      description: See `appservices.spec.api.graphql`.
                       properties:
                         explorer:
-                          description: "Whether browsers get a page for trying queries. Default: false."
                           type: boolean
                         fields:
-                          description: "Further fields of the types, which other services answer. Default: none."
                           items:
                             description: Field that a service answers.
                             properties:
                               fields:
-                                description: "Fields of the value, if it is an object. Default: none."
                                 items:
                                   description: Field of an object that a service returns.
                                   properties:
                                     name:
-                                      description: Name of the field.
                                       maxLength: 40
                                       minLength: 1
                                       pattern: ^[a-z][A-Za-z0-9]*$
                                       type: string
                                     type:
-                                      description: Type of the value.
                                       enum:
                                       - Text
                                       - Int
@@ -359,22 +370,18 @@ spec:
                                 - name
                                 x-kubernetes-list-type: map
                               list:
-                                description: "Whether the field is a list of such values. Default: false."
                                 type: boolean
                               name:
-                                description: Name of the field.
                                 maxLength: 40
                                 minLength: 1
                                 pattern: ^[a-z][A-Za-z0-9]*$
                                 type: string
                               of:
-                                description: Type that gets the field.
                                 maxLength: 30
                                 minLength: 1
                                 pattern: ^[A-Z][A-Za-z0-9]*$
                                 type: string
                               readRoles:
-                                description: "Roles that can read the field. Default: all that can read the object and the sent fields."
                                 items:
                                   maxLength: 100
                                   minLength: 1
@@ -384,22 +391,18 @@ spec:
                                 type: array
                                 x-kubernetes-list-type: set
                               remote:
-                                description: Service that answers.
                                 properties:
                                   path:
-                                    description: Path that gets a POST with up to 200 objects.
                                     maxLength: 200
                                     minLength: 1
                                     pattern: ^/[-a-zA-Z0-9._~/]*$
                                     type: string
                                   service:
-                                    description: Name of the AppService. In an AppPlatform, name of the component.
                                     maxLength: 52
                                     minLength: 1
                                     pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                                     type: string
                                   timeout:
-                                    description: "Time for the answers, which must be shorter than that of a request. Default: 2s."
                                     maxLength: 32
                                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                     type: string
@@ -408,7 +411,6 @@ spec:
                                 - service
                                 type: object
                               send:
-                                description: "Fields and relations that the service gets with the `id` of each object. Default: none."
                                 items:
                                   maxLength: 40
                                   minLength: 1
@@ -418,7 +420,6 @@ spec:
                                 type: array
                                 x-kubernetes-list-type: set
                               type:
-                                description: "Type of the value. Default: an object with `fields`."
                                 enum:
                                 - Text
                                 - Int
@@ -438,9 +439,6 @@ spec:
                           - name
                           x-kubernetes-list-type: map
                         persistedQueries:
-                          description: |-
-                            The only documents that clients can run, by their text or by its SHA-256. Default: clients
-                            can run any document.
                           items:
                             maxLength: 16384
                             minLength: 1
@@ -468,10 +466,9 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     limits:
-                      description: "Limits of requests. Default: the defaults of its settings."
+                      description: See `appservices.spec.api.limits`.
                       properties:
                         bodySize:
-                          description: "Maximum size of a body, from 1Ki to 8Mi. Default: 256Ki."
                           maxLength: 20
                           minimum: 0.0
                           pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
@@ -482,26 +479,20 @@ spec:
                               quantity(string(self)).compareTo(quantity('1Ki')) >= 0 &&
                               quantity(string(self)).compareTo(quantity('8Mi')) <= 0
                         cost:
-                          description: |-
-                            Maximum number of objects that a read could return if all its lists were full. Default: none
-                            for REST, and 50,000 for GraphQL.
                           format: int32
                           maximum: 1000000.0
                           minimum: 1.0
                           type: integer
                         depth:
-                          description: "Maximum number of levels of relations in a read. Default: 3 for REST, and 6 for GraphQL."
                           format: int32
                           maximum: 10.0
                           minimum: 1.0
                           type: integer
                         rates:
-                          description: "Limits on the number of requests. A request must be within all that apply. Default: none."
                           items:
                             description: Limit on the number of requests in a time, counted over all replicas.
                             properties:
                               methods:
-                                description: "Methods that count. `GET` includes `HEAD`. Default: all methods."
                                 items:
                                   description: Method of a request.
                                   enum:
@@ -514,34 +505,27 @@ spec:
                                 type: array
                                 x-kubernetes-list-type: set
                               name:
-                                description: Name of the limit in headers and metrics.
                                 maxLength: 40
                                 minLength: 1
                                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                                 type: string
                               path:
-                                description: "Path below the base path whose requests count, such as `/orders`. Default: all paths."
                                 maxLength: 100
                                 minLength: 1
                                 pattern: ^/[-a-zA-Z0-9._~/]*$
                                 type: string
                               per:
-                                description: |-
-                                  `Client`: each address has its own count. `User`: each user has one, and so has each address
-                                  without a token. `Route`: all requests share one. Default: `Client`.
                                 enum:
                                 - Client
                                 - User
                                 - Route
                                 type: string
                               requests:
-                                description: Number of requests that are allowed in one window.
                                 format: int32
                                 maximum: 1000000000.0
                                 minimum: 1.0
                                 type: integer
                               window:
-                                description: Length of the window, in whole seconds from 1s to 24h.
                                 maxLength: 32
                                 pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                                 type: string
@@ -556,9 +540,6 @@ spec:
                           - name
                           x-kubernetes-list-type: map
                         timeout:
-                          description: |-
-                            Maximum duration of a request, from 1s to 5m. An SQL statement gets a third of it.
-                            Default: 12s.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
@@ -566,9 +547,6 @@ spec:
                           - message: must be at least 1s and at most 5m
                             rule: duration(self) >= duration('1s') && duration(self) <= duration('5m')
                         trustedProxies:
-                          description: |-
-                            Addresses of the proxies in `X-Forwarded-For`. The last other one is the client.
-                            Default: `edge.trustedProxies` of the AppPlatform, or else all private addresses.
                           items:
                             maxLength: 43
                             minLength: 2
@@ -577,9 +555,6 @@ spec:
                           maxItems: 64
                           type: array
                         withoutCache:
-                          description: |-
-                            What happens while the rates cannot be counted in the cache. `Local`: each replica counts on
-                            its own. `Allow`: requests are not limited. `Refuse`: they get status 503. Default: `Local`.
                           enum:
                           - Local
                           - Allow
@@ -1155,21 +1130,17 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     types:
-                      description: Types of the objects that the API stores and serves.
+                      description: See `appservices.spec.api.types`.
                       items:
                         description: >-
                           Type of objects, with a table in the database and a collection below the base
                           path of the API.
                         properties:
                           access:
-                            description: "Access rules. Default: none, and all requests are rejected."
                             items:
                               description: Access rule. A request is allowed if one rule allows it.
                               properties:
                                 allow:
-                                  description: |-
-                                    Allowed actions. `Read` gets, lists and counts objects. `Write` includes `Create`, `Update`
-                                    and `Delete`.
                                   items:
                                     description: Action of a caller.
                                     enum:
@@ -1184,15 +1155,11 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: set
                                 name:
-                                  description: Name of the rule.
                                   maxLength: 40
                                   minLength: 1
                                   pattern: ^[a-z][A-Za-z0-9]*$
                                   type: string
                                 roles:
-                                  description: |-
-                                    Callers that the rule allows: roles of their tokens, `authenticated` for every token, or
-                                    `anonymous` for everybody.
                                   items:
                                     maxLength: 100
                                     minLength: 1
@@ -1203,28 +1170,20 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: set
                                 where:
-                                  description: "Conditions that an object must all meet, before and after a change. Default: all objects."
                                   items:
                                     description: Condition on a field of an object.
                                     properties:
                                       claim:
-                                        description: |-
-                                          Claim of the token that the field must equal. A claim with a list allows each of its values.
-                                          Default: none, and `values` applies.
                                         maxLength: 200
                                         minLength: 1
                                         pattern: ^[!-~]+$
                                         type: string
                                       field:
-                                        description: |-
-                                          `id`, a field or a relation, also behind other relations, as in `customer.tenant`. It must not
-                                          be a `Decimal` or a `Timestamp`.
                                         maxLength: 163
                                         minLength: 1
                                         pattern: ^[a-z][A-Za-z0-9]*([.][a-z][A-Za-z0-9]*){0,3}$
                                         type: string
                                       values:
-                                        description: "Values of which the field must have one, such as `[\"true\"]`. Default: none."
                                         items:
                                           maxLength: 200
                                           type: string
@@ -1248,10 +1207,8 @@ spec:
                             - name
                             x-kubernetes-list-type: map
                           cache:
-                            description: "Caches reads of single objects. Default: not cached."
                             properties:
                               class:
-                                description: Class of the cache, which defines the time to live.
                                 maxLength: 20
                                 minLength: 1
                                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -1260,20 +1217,15 @@ spec:
                             - class
                             type: object
                           events:
-                            description: "Jobs that are published if and only if a change is committed. Default: none."
                             items:
                               description: Job that a change publishes.
                               properties:
                                 name:
-                                  description: Name of the event. It is part of the job.
                                   maxLength: 40
                                   minLength: 1
                                   pattern: ^[a-z][A-Za-z0-9]*$
                                   type: string
                                 payload:
-                                  description: |-
-                                    Fields and relations in the job, with their values after the change, or before it for
-                                    `Deleted`. Default: `id`.
                                   items:
                                     maxLength: 40
                                     minLength: 1
@@ -1283,41 +1235,29 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: set
                                 publish:
-                                  description: Queue of the job.
                                   properties:
                                     broker:
-                                      description: |-
-                                        Name of the BrokerTier. In an AppPlatform, name of the component. All events of an API use
-                                        the same broker. Default: the only broker of the AppPlatform.
                                       maxLength: 52
                                       minLength: 1
                                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                                       type: string
                                     priority:
-                                      description: "Priority in the `queue`. Jobs with a higher number start first. Default: 4."
                                       format: int32
                                       maximum: 31.0
                                       minimum: 0.0
                                       type: integer
                                     queue:
-                                      description: >-
-                                        Name of a queue of a RabbitMQ broker. Exactly one of `queue` and `topic` must
-                                        be set.
                                       maxLength: 40
                                       minLength: 1
                                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                                       type: string
                                     topic:
-                                      description: |-
-                                        Name of a topic of a Kafka broker. The key of each record is the id of the object. Exactly one
-                                        of `queue` and `topic` must be set.
                                       maxLength: 200
                                       minLength: 1
                                       pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9._]*$
                                       type: string
                                   type: object
                                 when:
-                                  description: Change that publishes the job.
                                   enum:
                                   - Created
                                   - Updated
@@ -1334,51 +1274,38 @@ spec:
                             - name
                             x-kubernetes-list-type: map
                           fields:
-                            description: "Fields of the objects, besides `id`, `createdAt`, `updatedAt` and `version`. Default: none."
                             items:
                               description: Field of an object.
                               properties:
                                 column:
-                                  description: |-
-                                    Column in the database. Set it when you rename a field, so that the field keeps its column.
-                                    Default: the name in lower case with underscores, for example `unit_price`.
                                   maxLength: 60
                                   minLength: 1
                                   pattern: ^[a-z][a-z0-9_]*$
                                   type: string
                                 default:
-                                  description: |-
-                                    Value that is used if a client sends none, and for objects from before the field was
-                                    declared. Not allowed for `Timestamp` and `Uuid`. Default: none.
                                   maxLength: 1000
                                   type: string
                                 max:
-                                  description: "Maximum of an `Int` or a `Decimal`. Default: the maximum of the type."
                                   maxLength: 40
                                   minLength: 1
                                   type: string
                                 maxLength:
-                                  description: "Maximum number of characters of a `Text`. Default: 1000."
                                   format: int32
                                   maximum: 100000.0
                                   minimum: 1.0
                                   type: integer
                                 min:
-                                  description: "Minimum of an `Int` or a `Decimal`. Default: the minimum of the type."
                                   maxLength: 40
                                   minLength: 1
                                   type: string
                                 name:
-                                  description: Name of the field in JSON.
                                   maxLength: 40
                                   minLength: 1
                                   pattern: ^[a-z][A-Za-z0-9]*$
                                   type: string
                                 optional:
-                                  description: "Whether the value can be null. Default: false."
                                   type: boolean
                                 readRoles:
-                                  description: "Roles that can read it, and filter and sort by it. Default: all that can read the object."
                                   items:
                                     maxLength: 100
                                     minLength: 1
@@ -1388,10 +1315,8 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: set
                                 setFrom:
-                                  description: "Source of its value in a new object. Default: the body of the request."
                                   properties:
                                     claim:
-                                      description: Claim of the caller's token, such as `sub`.
                                       maxLength: 200
                                       minLength: 1
                                       pattern: ^[!-~]+$
@@ -1400,10 +1325,6 @@ spec:
                                   - claim
                                   type: object
                                 type:
-                                  description: |-
-                                    Type of the value. An `Int` is at most 2^53 - 1. A `Decimal` has at most 20 digits before
-                                    and 10 after the point. Values of `Decimal`, `Timestamp`, `Enum` and `Uuid` are strings in
-                                    JSON.
                                   enum:
                                   - Text
                                   - Int
@@ -1414,9 +1335,6 @@ spec:
                                   - Uuid
                                   type: string
                                 values:
-                                  description: >-
-                                    Allowed values of an `Enum`. Required for an `Enum`, and not allowed for other
-                                    types.
                                   items:
                                     maxLength: 40
                                     minLength: 1
@@ -1426,7 +1344,6 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: set
                                 writeRoles:
-                                  description: "Roles that can set it. Default: all that can write the object, or none with `setFrom`."
                                   items:
                                     maxLength: 100
                                     minLength: 1
@@ -1445,14 +1362,10 @@ spec:
                             - name
                             x-kubernetes-list-type: map
                           indexes:
-                            description: "Indexes for lists that are often sorted or filtered, and for unique values. Default: none."
                             items:
                               description: Index over fields of a type.
                               properties:
                                 fields:
-                                  description: |-
-                                    Fields and relations in the order of the index. `createdAt` and `updatedAt` are also
-                                    allowed.
                                   items:
                                     maxLength: 40
                                     minLength: 1
@@ -1463,15 +1376,11 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 kind:
-                                  description: |-
-                                    `Plain`: objects can have the same values. `Unique`: a second object with the same values is
-                                    rejected with status 409. Default: `Plain`.
                                   enum:
                                   - Plain
                                   - Unique
                                   type: string
                                 name:
-                                  description: Name of the index.
                                   maxLength: 40
                                   minLength: 1
                                   pattern: ^[a-z][A-Za-z0-9]*$
@@ -1486,24 +1395,18 @@ spec:
                             - name
                             x-kubernetes-list-type: map
                           name:
-                            description: Name of the type in the singular. `OrderItem` is served at `/order-items`.
                             maxLength: 30
                             minLength: 1
                             pattern: ^[A-Z][A-Za-z0-9]*$
                             type: string
                           partOf:
-                            description: |-
-                              Parent of these objects. A part is created with its parent in one transaction, is deleted
-                              with it, and has its access rules. Default: none.
                             properties:
                               inverse:
-                                description: Name of the list of parts in the parent, for example `items`.
                                 maxLength: 40
                                 minLength: 1
                                 pattern: ^[a-z][A-Za-z0-9]*$
                                 type: string
                               type:
-                                description: Type of the parent. The part refers to an `Order` by the name `order`.
                                 maxLength: 30
                                 minLength: 1
                                 pattern: ^[A-Z][A-Za-z0-9]*$
@@ -1513,33 +1416,27 @@ spec:
                             - type
                             type: object
                           relations:
-                            description: "References to other objects. Default: none."
                             items:
                               description: Reference to another object by its `id`.
                               properties:
                                 column:
-                                  description: "Column in the database. Default: the name in lower case with underscores and `_id`."
                                   maxLength: 60
                                   minLength: 1
                                   pattern: ^[a-z][a-z0-9_]*$
                                   type: string
                                 inverse:
-                                  description: "Name by which the other type can `include` the objects that refer to it. Default: none."
                                   maxLength: 40
                                   minLength: 1
                                   pattern: ^[a-z][A-Za-z0-9]*$
                                   type: string
                                 name:
-                                  description: Name of the relation in JSON.
                                   maxLength: 40
                                   minLength: 1
                                   pattern: ^[a-z][A-Za-z0-9]*$
                                   type: string
                                 optional:
-                                  description: "Whether the reference can be null. Default: false."
                                   type: boolean
                                 readRoles:
-                                  description: "Roles that can read it, and filter and sort by it. Default: all that can read the object."
                                   items:
                                     maxLength: 100
                                     minLength: 1
@@ -1549,7 +1446,6 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: set
                                 setFrom:
-                                  description: See `appplatforms.spec.apis.types.fields.setFrom`.
                                   properties:
                                     claim:
                                       maxLength: 200
@@ -1560,13 +1456,11 @@ spec:
                                   - claim
                                   type: object
                                 to:
-                                  description: Type of the other object.
                                   maxLength: 30
                                   minLength: 1
                                   pattern: ^[A-Z][A-Za-z0-9]*$
                                   type: string
                                 writeRoles:
-                                  description: "Roles that can set it. Default: all that can write the object, or none with `setFrom`."
                                   items:
                                     maxLength: 100
                                     minLength: 1
@@ -3077,6 +2971,11 @@ spec:
                     maxItems: 64
                     type: array
                 type: object
+              isolated:
+                description: |-
+                  Whether NetworkPolicies allow the pods only the connections that this spec declares. An
+                  Environment can isolate the application without this field. Default: false.
+                type: boolean
               jobs:
                 description: "Programs that run on a schedule, or once for each change of their spec. Default: none."
                 items:
@@ -3105,6 +3004,54 @@ spec:
                       - Forbid
                       - Replace
                       type: string
+                    egress:
+                      description: See `appplatforms.spec.services.egress`.
+                      items:
+                        properties:
+                          application:
+                            maxLength: 30
+                            minLength: 1
+                            pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                          component:
+                            maxLength: 20
+                            minLength: 1
+                            pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                          namespace:
+                            maxLength: 63
+                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                          network:
+                            maxLength: 43
+                            minLength: 2
+                            pattern: ^(Internet|ApiServer|[0-9a-f]*[.:][0-9a-f.:]+(/[0-9]{1,3})?)$
+                            type: string
+                          ports:
+                            items:
+                              format: int32
+                              maximum: 65535.0
+                              minimum: 1.0
+                              type: integer
+                            maxItems: 16
+                            minItems: 1
+                            type: array
+                          protocol:
+                            enum:
+                            - TCP
+                            - UDP
+                            type: string
+                        type: object
+                        x-kubernetes-validations:
+                        - message: either `network` must be set, or `application` or `namespace`
+                          rule: has(self.network) != (has(self.application) || has(self.__namespace__))
+                        - message: "`component` must only be set with `application`, and not with `namespace`"
+                          rule: "!has(self.component) || has(self.application) && !has(self.__namespace__)"
+                        - message: "`ports` must not be set with `application` or 'ApiServer', and `protocol` needs `ports`"
+                          rule: "has(self.ports) ? !has(self.application) && (!has(self.network) || self.network != 'ApiServer') : !has(self.protocol)"
+                      maxItems: 32
+                      type: array
                     env:
                       description: See `appplatforms.spec.services.env`.
                       items:
@@ -4271,6 +4218,68 @@ spec:
                         maxLength: 4096
                         type: string
                       maxItems: 64
+                      type: array
+                    egress:
+                      description: |-
+                        Destinations that isolated pods may connect to, beside the components that they use. A change
+                        alone starts no release. Default: none.
+                      items:
+                        properties:
+                          application:
+                            description: "AppPlatform whose edge is reached. Default: none."
+                            maxLength: 30
+                            minLength: 1
+                            pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                          component:
+                            description: "Component of `application` that is reached instead of its edge. Default: none."
+                            maxLength: 20
+                            minLength: 1
+                            pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                          namespace:
+                            description: |-
+                              Namespace of `application`. Without `application`, all pods of this namespace that admit
+                              the connection. Default: the own namespace.
+                            maxLength: 63
+                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                          network:
+                            description: |-
+                              `Internet` for all public addresses, `ApiServer` for the API of Kubernetes, or addresses
+                              outside the cluster, such as `203.0.113.0/24`. Default: none.
+                            maxLength: 43
+                            minLength: 2
+                            pattern: ^(Internet|ApiServer|[0-9a-f]*[.:][0-9a-f.:]+(/[0-9]{1,3})?)$
+                            type: string
+                          ports:
+                            description: |-
+                              Ports of the destination. For pods, these are the ports of their containers and not those of
+                              a Service. Default: all.
+                            items:
+                              format: int32
+                              maximum: 65535.0
+                              minimum: 1.0
+                              type: integer
+                            maxItems: 16
+                            minItems: 1
+                            type: array
+                          protocol:
+                            description: "Protocol of `ports`. Default: TCP."
+                            enum:
+                            - TCP
+                            - UDP
+                            type: string
+                        type: object
+                        x-kubernetes-validations:
+                        - message: either `network` must be set, or `application` or `namespace`
+                          rule: has(self.network) != (has(self.application) || has(self.__namespace__))
+                        - message: "`component` must only be set with `application`, and not with `namespace`"
+                          rule: "!has(self.component) || has(self.application) && !has(self.__namespace__)"
+                        - message: "`ports` must not be set with `application` or 'ApiServer', and `protocol` needs `ports`"
+                          rule: "has(self.ports) ? !has(self.application) && (!has(self.network) || self.network != 'ApiServer') : !has(self.protocol)"
+                      maxItems: 32
                       type: array
                     env:
                       description: |-
@@ -6259,23 +6268,67 @@ spec:
                       maxItems: 64
                       type: array
                     concurrency:
-                      description: |-
-                        Number of jobs that each worker runs at the same time. For your own consumer it only tells
-                        the scaler what the program does, and 1 is assumed without it. Default: 4.
+                      description: See `workerpools.spec.concurrency`.
                       format: int32
                       maximum: 256.0
                       minimum: 1.0
                       type: integer
                     drain:
-                      description: |-
-                        Time for which a worker that stops can finish its jobs. Unfinished jobs return to the queue.
-                        Default: the `timeout` of the handler, or 30s for your own consumer.
+                      description: See `workerpools.spec.drain`.
                       maxLength: 32
                       pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                       type: string
                       x-kubernetes-validations:
                       - message: must be at least 1s and at most 1h
                         rule: duration(self) >= duration('1s') && duration(self) <= duration('1h')
+                    egress:
+                      description: See `appplatforms.spec.services.egress`.
+                      items:
+                        properties:
+                          application:
+                            maxLength: 30
+                            minLength: 1
+                            pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                          component:
+                            maxLength: 20
+                            minLength: 1
+                            pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                          namespace:
+                            maxLength: 63
+                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                          network:
+                            maxLength: 43
+                            minLength: 2
+                            pattern: ^(Internet|ApiServer|[0-9a-f]*[.:][0-9a-f.:]+(/[0-9]{1,3})?)$
+                            type: string
+                          ports:
+                            items:
+                              format: int32
+                              maximum: 65535.0
+                              minimum: 1.0
+                              type: integer
+                            maxItems: 16
+                            minItems: 1
+                            type: array
+                          protocol:
+                            enum:
+                            - TCP
+                            - UDP
+                            type: string
+                        type: object
+                        x-kubernetes-validations:
+                        - message: either `network` must be set, or `application` or `namespace`
+                          rule: has(self.network) != (has(self.application) || has(self.__namespace__))
+                        - message: "`component` must only be set with `application`, and not with `namespace`"
+                          rule: "!has(self.component) || has(self.application) && !has(self.__namespace__)"
+                        - message: "`ports` must not be set with `application` or 'ApiServer', and `protocol` needs `ports`"
+                          rule: "has(self.ports) ? !has(self.application) && (!has(self.network) || self.network != 'ApiServer') : !has(self.protocol)"
+                      maxItems: 32
+                      type: array
                     env:
                       description: See `appplatforms.spec.services.env`.
                       items:
@@ -6398,29 +6451,21 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     handler:
-                      description: "Service to which the workers send the jobs. Default: none, and `image` is your own consumer."
+                      description: See `workerpools.spec.handler`.
                       properties:
                         http:
-                          description: |-
-                            Service that gets each job in a POST request. Status 2xx: the job is done. 429, 503, no
-                            connection, or 502 or 504 within a second: the job is sent again later, and no attempt is
-                            counted. 408, 425, other 5xx or no answer in time: the attempt has failed. Any other status:
-                            the job becomes a dead letter.
                           properties:
                             path:
-                              description: Absolute path of the request, with an optional query.
                               maxLength: 256
                               minLength: 1
                               pattern: ^/[-a-zA-Z0-9._~/%:@,+=&?]*$
                               type: string
                             service:
-                              description: Name of the AppService. In an AppPlatform, name of the component.
                               maxLength: 52
                               minLength: 1
                               pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                               type: string
                             timeout:
-                              description: "Time limit of one attempt. Default: 30s."
                               maxLength: 32
                               pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                               type: string
@@ -6435,9 +6480,7 @@ spec:
                       - http
                       type: object
                     image:
-                      description: |-
-                        Container image of the workers. Without `handler` it is your own consumer, which connects to
-                        the broker itself. Default: the worker runtime that Orlop provides.
+                      description: See `workerpools.spec.image`.
                       maxLength: 512
                       minLength: 1
                       pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
@@ -6687,10 +6730,7 @@ spec:
                           !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     prefetch:
-                      description: |-
-                        Number of unfinished jobs that each worker takes from the queue, at least `concurrency`. A
-                        higher number hides the latency of the broker, but other workers cannot take these jobs.
-                        Default: the same as `concurrency`.
+                      description: See `workerpools.spec.prefetch`.
                       format: int32
                       maximum: 1024.0
                       minimum: 1.0
@@ -6702,7 +6742,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       type: string
                     probes:
-                      description: "Probes of your own consumer. Default: none, and it is ready when it has run for 5 seconds. Fields: see `appplatforms.spec.services.sidecars.probes`."
+                      description: See `workerpools.spec.probes`.
                       properties:
                         liveness:
                           properties:
@@ -6898,12 +6938,9 @@ spec:
                             rule: "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1"
                       type: object
                     release:
-                      description: "Steps from one revision of the workers to the next. Default: the defaults of its settings."
+                      description: See `workerpools.spec.release`.
                       properties:
                         deadline:
-                          description: |-
-                            Time limit of each step, except the wait for a promotion. After it, the new revision is held
-                            back and the previous one stays in use. Default: 10m.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
@@ -6911,24 +6948,16 @@ spec:
                           - message: must be at least 1s and at most 24h
                             rule: duration(self) >= duration('1s') && duration(self) <= duration('24h')
                         history:
-                          description: "Number of previous revisions to which `undo` can return. Default: 10."
                           format: int32
                           maximum: 50.0
                           minimum: 1.0
                           type: integer
                         mode:
-                          description: |-
-                            `Handover`: the previous workers take no more jobs when the new ones are ready. `Overlap`:
-                            both take jobs until the new revision is promoted, which needs volumes with `ReadWriteMany`.
-                            Default: `Handover`.
                           enum:
                           - Handover
                           - Overlap
                           type: string
                         promote:
-                          description: |-
-                            Condition for the start of the new workers with `Handover`, or for the end of the previous
-                            ones with `Overlap`. Default: `{mode: Automatic}`. Fields: see `appplatforms.spec.services.release.promote`.
                           properties:
                             after:
                               maxLength: 32
@@ -6997,12 +7026,9 @@ spec:
                       minimum: 1.0
                       type: integer
                     scale:
-                      description: |-
-                        Scales the number of workers by the jobs in the queue. Default: a fixed number of
-                        `replicas`.
+                      description: See `workerpools.spec.scale`.
                       properties:
                         drainWithin:
-                          description: "Time in which the workers should finish the waiting jobs. Default: 1m."
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
@@ -7010,9 +7036,6 @@ spec:
                           - message: must be at least 1s and at most 24h
                             rule: duration(self) >= duration('1s') && duration(self) <= duration('24h')
                         expectedServiceTime:
-                          description: |-
-                            Duration of one job, until the workers have measured it. Your own consumer is not measured.
-                            Default: 1s.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string
@@ -7020,13 +7043,11 @@ spec:
                           - message: must be at least 1ms and at most 10m
                             rule: duration(self) >= duration('1ms') && duration(self) <= duration('10m')
                         max:
-                          description: Maximum number of workers.
                           format: int32
                           maximum: 1000.0
                           minimum: 1.0
                           type: integer
                         min:
-                          description: "Minimum number of workers. Default: 0."
                           format: int32
                           maximum: 1000.0
                           minimum: 0.0
@@ -7414,27 +7435,21 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     source:
-                      description: Queue or topic of the jobs.
+                      description: See `workerpools.spec.source`.
                       properties:
                         kafka:
-                          description: Topic of a Kafka broker. Exactly one of `rabbitmq` and `kafka` must be set.
                           properties:
                             broker:
-                              description: Name of the BrokerTier. In an AppPlatform, name of the component.
                               maxLength: 52
                               minLength: 1
                               pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                               type: string
                             group:
-                              description: |-
-                                Consumer group, in which Kafka stores the progress. A new group starts at the oldest record.
-                                Default: the name of the WorkerPool.
                               maxLength: 200
                               minLength: 1
                               pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9._]*$
                               type: string
                             topic:
-                              description: Name of a topic of this broker. With `handler` it must be declared there.
                               maxLength: 200
                               minLength: 1
                               pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9._]*$
@@ -7444,18 +7459,13 @@ spec:
                           - topic
                           type: object
                         rabbitmq:
-                          description: Queue of a RabbitMQ broker. Exactly one of `rabbitmq` and `kafka` must be set.
                           properties:
                             broker:
-                              description: Name of the BrokerTier. In an AppPlatform, name of the component.
                               maxLength: 52
                               minLength: 1
                               pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                               type: string
                             queue:
-                              description: |-
-                                Name of a queue of this broker. With `handler` it must be declared there. Your own consumer
-                                can also declare it itself.
                               maxLength: 255
                               minLength: 1
                               pattern: ^[-a-zA-Z0-9._:/@+]+$
@@ -7750,8 +7760,15 @@ spec:
               observedGeneration: -1
             description: Last observed state and recorded decisions.
             properties:
+              brokenRules:
+                description: >-
+                  Rules of the environment that the running spec breaks, because it is older than
+                  they are.
+                items:
+                  type: string
+                type: array
               cause:
-                description: See `brokertiers.status.cause`.
+                description: See `appservices.status.cause`.
                 properties:
                   component:
                     type: string
@@ -7765,6 +7782,7 @@ spec:
                     enum:
                     - NameTaken
                     - InvalidSpec
+                    - RuleBroken
                     - ApplyFailed
                     - QuotaExceeded
                     - PodsForbidden
@@ -7800,6 +7818,7 @@ spec:
                     - StatisticsMissing
                     - MetricsMissing
                     - CertificateExpiring
+                    - NotEnforced
                     - DependencyNotReady
                     - Degraded
                     - Forming
@@ -7846,7 +7865,7 @@ spec:
                   description: State of one component.
                   properties:
                     cause:
-                      description: "Root cause while the component is not ready. Absent when it is ready. Fields: see `brokertiers.status.cause`."
+                      description: "Root cause while the component is not ready. Absent when it is ready. Fields: see `appservices.status.cause`."
                       properties:
                         component:
                           type: string
@@ -7860,6 +7879,7 @@ spec:
                           enum:
                           - NameTaken
                           - InvalidSpec
+                          - RuleBroken
                           - ApplyFailed
                           - QuotaExceeded
                           - PodsForbidden
@@ -7895,6 +7915,7 @@ spec:
                           - StatisticsMissing
                           - MetricsMissing
                           - CertificateExpiring
+                          - NotEnforced
                           - DependencyNotReady
                           - Degraded
                           - Forming
@@ -7935,6 +7956,7 @@ spec:
                       enum:
                       - NameTaken
                       - InvalidSpec
+                      - RuleBroken
                       - ApplyFailed
                       - QuotaExceeded
                       - PodsForbidden
@@ -7970,6 +7992,7 @@ spec:
                       - StatisticsMissing
                       - MetricsMissing
                       - CertificateExpiring
+                      - NotEnforced
                       - DependencyNotReady
                       - Degraded
                       - Forming
@@ -8047,7 +8070,7 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               conditions:
-                description: See `brokertiers.status.conditions`.
+                description: See `appservices.status.conditions`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API
@@ -8078,15 +8101,58 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              effective:
+                description: |-
+                  Values that components have from an Environment. All others are from this spec, or are the
+                  defaults of their fields.
+                items:
+                  properties:
+                    component:
+                      description: Name of the component.
+                      type: string
+                    field:
+                      description: Path of the field in the component.
+                      type: string
+                    source:
+                      description: |-
+                        `Environment/<name>`, or `an earlier default` if the present one would shrink or move data, or
+                        is removed.
+                      type: string
+                    value:
+                      description: The value as text.
+                      type: string
+                  required:
+                  - component
+                  - field
+                  - source
+                  - value
+                  type: object
+                type: array
               endpoint:
                 description: Address of the edge inside the cluster.
                 type: string
+              flows:
+                description: See `appservices.status.flows`.
+                items:
+                  description: Connections that pods open or accept.
+                  properties:
+                    from:
+                      type: string
+                    ports:
+                      type: string
+                    to:
+                      type: string
+                  required:
+                  - from
+                  - to
+                  type: object
+                type: array
               observedGeneration:
                 description: Generation of the spec that this status describes.
                 format: int64
                 type: integer
               pruning:
-                description: See `brokertiers.status.pruning`.
+                description: See `appservices.status.pruning`.
                 items:
                   description: Object that is being deleted.
                   properties:

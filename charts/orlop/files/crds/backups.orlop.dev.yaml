@@ -61,6 +61,13 @@ spec:
               observedGeneration: -1
             description: Result of the backup.
             properties:
+              brokenRules:
+                description: >-
+                  Rules of the environment that the running spec breaks, because it is older than
+                  they are.
+                items:
+                  type: string
+                type: array
               bytes:
                 description: Size of the database in bytes.
                 format: int64
@@ -87,6 +94,7 @@ spec:
                     enum:
                     - NameTaken
                     - InvalidSpec
+                    - RuleBroken
                     - ApplyFailed
                     - QuotaExceeded
                     - PodsForbidden
@@ -122,6 +130,7 @@ spec:
                     - StatisticsMissing
                     - MetricsMissing
                     - CertificateExpiring
+                    - NotEnforced
                     - DependencyNotReady
                     - Degraded
                     - Forming
@@ -143,8 +152,8 @@ spec:
               conditions:
                 description: |-
                   State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
-                  `Released`, a service with `scale` adds `ScalingActive`, and a database with `backup`
-                  adds `DataProtected`.
+                  `Released`, a service with `scale` adds `ScalingActive`, a database with `backup` adds
+                  `DataProtected`, and what writes NetworkPolicies adds `Isolated`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API
@@ -198,6 +207,31 @@ spec:
                 description: Time at which the backup ended. It has the state of this time.
                 format: date-time
                 type: string
+              flows:
+                description: >-
+                  Connections that the pods of this object need. NetworkPolicies are written from
+                  them.
+                items:
+                  description: Connections that pods open or accept.
+                  properties:
+                    from:
+                      description: |-
+                        Who opens them: pods such as `AppService/shop-web`, or `operator`, `monitoring` or `anywhere`.
+                        `clients` stands for all pods that use this object.
+                      type: string
+                    ports:
+                      description: |-
+                        Ports, such as `5432,6432`, `123/UDP` or `all`. Absent if the pods use an object, and so have
+                        the flows of its `clients`.
+                      type: string
+                    to:
+                      description: Who accepts them.
+                      type: string
+                  required:
+                  - from
+                  - to
+                  type: object
+                type: array
               label:
                 description: Name of the backup in its store. Absent until it is complete.
                 type: string

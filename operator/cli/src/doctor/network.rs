@@ -23,8 +23,8 @@ type Labels = BTreeMap<String, String>;
 const CHART_PORTS: [i32; 2] = [443, 6443];
 /// Parts of the names of DaemonSets that enforce policies beside a network plugin that does not.
 const ENFORCERS: [&str; 4] = ["calico", "canal", "cilium", "kube-router"];
-const APPLY_POLICIES: &str =
-    "apply integrations/network-policies/applications.yaml in this namespace";
+const ISOLATE: &str =
+    "set `isolated: true` in each AppPlatform, or add the namespace to an Environment";
 
 pub(super) fn findings(facts: &Facts) -> Vec<Finding> {
     let mut findings: Vec<_> = api_server(facts).into_iter().collect();
@@ -66,6 +66,11 @@ fn api_server(facts: &Facts) -> Option<Finding> {
 /// Policies are matched with the labels that all pods of Orlop have.
 fn applications(facts: &Facts) -> Option<Finding> {
     let (policies, namespace) = (facts.policies.as_deref()?, &facts.namespace);
+    let is_of_orlop = |it: &NetworkPolicy| it.labels().contains_key(labels::OWNER_KIND);
+    if policies.iter().any(is_of_orlop) {
+        let detail = format!("Orlop writes policies in the namespace {namespace}");
+        return Some(Finding::ok("network", detail));
+    }
     let pod = [
         (labels::MANAGED_BY, labels::ORLOP),
         (labels::OWNER_KIND, "AppService"),
@@ -75,7 +80,7 @@ fn applications(facts: &Facts) -> Option<Finding> {
         .into();
     let problem = |what: &str| {
         let detail = format!("the policies of the namespace {namespace} do not allow {what}");
-        Some(Finding::problem("network", detail, APPLY_POLICIES))
+        Some(Finding::problem("network", detail, ISOLATE))
     };
     if !may_connect(policies, &pod, &[53, 5353]) {
         return problem("DNS to the pods of Orlop");

@@ -3,8 +3,6 @@ use serde_json::{Value, json};
 
 use super::*;
 
-const POLICIES: &str = include_str!("../../../../integrations/network-policies/applications.yaml");
-
 fn all<T: DeserializeOwned>(objects: impl IntoIterator<Item = Value>) -> Vec<T> {
     serde_json::from_value(objects.into_iter().collect()).unwrap()
 }
@@ -219,10 +217,11 @@ fn policies_that_cut_off_the_operator_or_dns_are_found_and_ours_mend_them() {
     let own_pods = json!({"podSelector": {}, "policyTypes": ["Ingress"], "ingress": [{"from": [{"podSelector": {}}]}]});
     for (policy, lacks) in [(deny_all, "DNS"), (policy(&own_pods), "from the operator")] {
         let isolate = |it: &mut Facts| it.policies = Some(all([policy.clone()]));
-        assert_finds(isolate, Severity::Problem, [lacks, "applications.yaml"]);
-        let ours: Vec<Value> = serde_saphyr::from_multiple(POLICIES).unwrap();
+        assert_finds(isolate, Severity::Problem, [lacks, "isolated: true"]);
+        let labels = json!({"orlop.dev/owner-kind": "AppPlatform"});
+        let ours = json!({"metadata": {"name": "shop.in", "labels": labels}});
         let mended = Facts {
-            policies: Some(all(ours.into_iter().chain([policy]))),
+            policies: Some(all([ours, policy])),
             ..healthy()
         };
         let found = findings(&mended);

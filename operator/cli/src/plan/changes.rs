@@ -14,7 +14,7 @@ use super::{
     broker,
     database::{self, NodeChanges},
     document::{Change, Check, Component, Data, Gate, ObjectWrites, Operation, Release, Replicas},
-    fields,
+    environment, fields,
     forecast::{self, Forecasts, Progress},
     namespace::{self, Namespace, label},
     read::UNREAD,
@@ -26,8 +26,9 @@ const EDGE: &str = "Edge";
 const JOB: &str = "Job";
 
 /// Root causes that follow from the specs. All others depend on pods, which a forecast invents.
-const CERTAIN: [Reason; 3] = [
+const CERTAIN: [Reason; 4] = [
     Reason::InvalidSpec,
+    Reason::RuleBroken,
     Reason::NameTaken,
     Reason::DependencyMissing,
 ];
@@ -91,8 +92,11 @@ struct Id {
 }
 
 impl Id {
-    /// The component to which an object belongs.
+    /// The component to which an object belongs. A NetworkPolicy belongs to none.
     fn of(object: &Object) -> Option<Self> {
+        if object.kind() == Kind::NetworkPolicy {
+            return None;
+        }
         let is_own = object.kind().is_own();
         let owner = if is_own {
             object.name()
@@ -205,6 +209,7 @@ impl Comparison<'_> {
             data: self.data(),
             notes: if is_changed { self.notes() } else { Vec::new() },
             warnings: self.warnings(!is_changed && !writes.is_empty()),
+            inherited: environment::inherited(self.after.object(), &self.forecasts.with.namespace),
             foreign_fields: BTreeMap::new(),
             writes,
         })

@@ -8,7 +8,8 @@ use std::{
 };
 
 use orlop_crds::{
-    Duration,
+    Duration, Flow,
+    environment::InheritedValue,
     release::{CheckTime, ReleasePhase},
 };
 use serde::{Deserialize, Serialize};
@@ -36,6 +37,8 @@ pub(super) struct Document {
     pub(super) components: Vec<Component>,
     /// Objects of other kinds in the manifests.
     pub(super) objects: Vec<OtherObject>,
+    /// Connections of the components, also if nothing isolates them.
+    pub(super) flows: Vec<PlannedFlow>,
     pub(super) unknown: Vec<&'static str>,
     input: Input,
     /// Covers the generations of the declared objects and the effect on each component.
@@ -72,8 +75,29 @@ pub(super) struct Component {
     /// Effects on the clients and on the data of a database.
     pub(super) notes: Vec<String>,
     pub(super) warnings: Vec<String>,
+    /// Values that the manifest does not set, and that come from an Environment.
+    pub(super) inherited: Vec<InheritedValue>,
     /// Paths that the manifest omits and that stay, by the tool that has applied them.
     pub(super) foreign_fields: BTreeMap<String, Vec<String>>,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct PlannedFlow {
+    pub(super) namespace: String,
+    #[serde(flatten)]
+    pub(super) flow: Flow,
+    pub(super) change: FlowChange,
+    /// Whether NetworkPolicies of Orlop apply to one of its ends.
+    pub(super) isolated: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) enum FlowChange {
+    /// It is new, or its isolation begins.
+    Added,
+    Removed,
+    Unchanged,
 }
 
 #[derive(Debug, Serialize)]
@@ -189,6 +213,7 @@ impl Document {
             keeps_foreign_fields: components.iter().any(|it| !it.foreign_fields.is_empty()),
             components,
             objects,
+            flows: Vec::new(),
             unknown: UNKNOWN.into_iter().chain(settings).collect(),
             input,
             fingerprint,
@@ -212,6 +237,7 @@ impl Component {
             writes: _,
             notes: _,
             warnings: _,
+            inherited: _,
             foreign_fields: _,
         } = self;
         json!([

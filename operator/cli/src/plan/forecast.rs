@@ -272,6 +272,9 @@ impl Forecast {
     ) -> Observed {
         let now = self.now(name);
         let mut observed = self.namespace.observe(K::CHILDREN, owner);
+        if let Some(object) = self.namespace.objects.get(name) {
+            observed.surroundings = self.namespace.surroundings(name.kind, object.metadata());
+        }
         for child in &mut observed.children {
             assume_ready(child, now);
         }

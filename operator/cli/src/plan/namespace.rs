@@ -11,7 +11,7 @@ use k8s_openapi::{
     },
     apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time},
 };
-use orlop_plan::{Kind, Object, ObjectName, Observed, Owner, labels};
+use orlop_plan::{Kind, Object, ObjectName, Observed, Owner, Surroundings, application_of, labels};
 use serde_json::Value;
 
 use crate::render::succeeded;
@@ -56,6 +56,24 @@ impl Namespace {
         }
         observed.quotas.clone_from(&self.quotas);
         observed
+    }
+
+    /// The environment and the application of an object. A forecast writes no NetworkPolicies that would
+    /// need its neighbours.
+    pub(super) fn surroundings(&self, kind: Kind, metadata: &ObjectMeta) -> Surroundings {
+        let get = |kind, name: &str| self.objects.get(&ObjectName::new(kind, name));
+        let mut surroundings = Surroundings::default();
+        if let Some(Object::EnvironmentNamespace(it)) = get(Kind::EnvironmentNamespace, &self.name)
+        {
+            surroundings.environment = Some(it.clone().into());
+        }
+        let application = application_of(kind, metadata);
+        if let Some(Object::AppPlatform(it)) =
+            application.and_then(|it| get(Kind::AppPlatform, &it))
+        {
+            surroundings.application = Some(it.clone().into());
+        }
+        surroundings
     }
 
     /// Stores an object as a server-side apply of `manager` does.

@@ -16,8 +16,18 @@ use crate::{
 };
 
 /// Kinds that a plan never reads, because the roles `view` and `edit` allow no access to the first
-/// two. The operator owns such objects only for Patroni, and they follow from the name of the database.
-pub(super) const UNREAD: [Kind; 3] = [Kind::Role, Kind::RoleBinding, Kind::ServiceAccount];
+/// two. An application has the first three only for Patroni, and they follow from the name of the
+/// database. A plan shows flows instead of NetworkPolicies. The rest belongs to environments.
+pub(super) const UNREAD: [Kind; 8] = [
+    Kind::Role,
+    Kind::RoleBinding,
+    Kind::ServiceAccount,
+    Kind::NetworkPolicy,
+    Kind::Environment,
+    Kind::LimitRange,
+    Kind::Namespace,
+    Kind::ResourceQuota,
+];
 
 /// Reads the objects of Orlop, the objects that the operator has created, and the quotas. Secrets
 /// are read only by name.

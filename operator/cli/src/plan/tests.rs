@@ -2,6 +2,7 @@
 
 mod broker;
 mod database;
+mod environment;
 
 use orlop_crds::release::{CheckTime, ReleasePhase};
 use orlop_plan::{ObjectName, labels};

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use orlop_crds::release::CheckTime;
+use orlop_crds::{Flow, release::CheckTime};
 
 use super::document::{
-    Change, Component, Document, Gate, Operation, OtherChange, Release, Replicas,
+    Change, Component, Document, FlowChange, Gate, Operation, OtherChange, PlannedFlow, Release,
+    Replicas,
 };
 use crate::terminal::printable;
 
@@ -98,10 +99,33 @@ fn details(document: &Document) -> Vec<String> {
         lines.push(format!("{kind}/{name} in {namespace}: {}", change.as_str()));
         lines.extend(facts(component).into_iter().map(line));
     }
+    for flows in document.flows.chunk_by(|a, b| a.namespace == b.namespace) {
+        let is_isolated = flows.iter().any(|it| it.isolated);
+        let state = if is_isolated {
+            ""
+        } else {
+            ", if it were isolated"
+        };
+        lines.push(format!("Flows in {}{state}:", flows[0].namespace));
+        lines.extend(flows.iter().map(flow).map(line));
+    }
     lines.iter().map(|line| printable(line)).collect()
 }
 
 type Fact = (&'static str, String);
+
+fn flow(planned: &PlannedFlow) -> Fact {
+    let label = match planned.change {
+        FlowChange::Added => "allow",
+        FlowChange::Removed => "remove",
+        FlowChange::Unchanged => "keep",
+    };
+    let Flow { from, to, ports } = &planned.flow;
+    (
+        label,
+        format!("{from} -> {to} ({})", ports.as_deref().unwrap_or_default()),
+    )
+}
 
 fn facts(component: &Component) -> Vec<Fact> {
     let mut facts = Vec::new();
@@ -114,6 +138,12 @@ fn facts(component: &Component) -> Vec<Fact> {
     if let Some(Replicas { from, to }) = component.replicas {
         facts.push(("replicas", format!("{from} -> {to}")));
     }
+    facts.extend(component.inherited.iter().map(|it| {
+        (
+            "default",
+            format!("{}: {}, from {}", it.field, it.value, it.source),
+        )
+    }));
     facts.extend(component.notes.iter().map(|it| ("note", it.clone())));
     let claim = |name: &String| format!("PersistentVolumeClaim/{name}");
     let data = &component.data;

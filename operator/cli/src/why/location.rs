@@ -22,20 +22,23 @@ pub(super) fn find(source: &Source, report: &Report, problem: &Problem) -> Optio
         // A file can have the same application for several namespaces.
         .min_by_key(|(_, value)| value["metadata"]["namespace"] != report.namespace.as_str())?;
     let spec = &value["spec"];
+    let reason = report.known_reason();
     let path = match report.kind {
+        "AppPlatform" if reason == Some(Reason::RuleBroken) => {
+            first_component(spec, &report.name, &problem.text).unwrap_or("spec".to_owned())
+        }
         "AppPlatform" => component(spec, &problem.component).unwrap_or("spec.edge".to_owned()),
         _ => "spec".to_owned(),
     };
     let pointer = format!("/{}", path.replace(['.', '['], "/").replace(']', ""));
     let declared = value.pointer(&pointer).unwrap_or(spec);
-    let reason = report.known_reason();
-    // A missing Secret or ConfigMap: the line that names it.
+    // A missing Secret or ConfigMap, or a refused image: the line that names it.
     let reference = document
         .find_text(&path, &|name| is_quoted(&problem.text, name))
-        .filter(|_| reason == Some(Reason::ConfigMissing));
+        .filter(|_| matches!(reason, Some(Reason::ConfigMissing | Reason::RuleBroken)));
     let job = job(&problem.object).filter(|_| declared.pointer("/release").is_some());
     let field = reference.unwrap_or_else(|| {
-        let field = job.map_or_else(|| field(declared, reason), str::to_owned);
+        let field = job.map_or_else(|| field(declared, reason, &problem.text), str::to_owned);
         format!("{path}{field}")
     });
     Some(format!(
@@ -79,8 +82,16 @@ fn component(spec: &Value, name: &str) -> Option<String> {
     })
 }
 
+/// Returns the path of the first component that a sentence names, as in `DatabaseTier/shop-db`.
+fn first_component(spec: &Value, application: &str, sentence: &str) -> Option<String> {
+    sentence.split(' ').find_map(|word| {
+        let (_, name) = word.split_once('/')?;
+        component(spec, name.strip_prefix(application)?.strip_prefix('-')?)
+    })
+}
+
 /// Returns the field that usually causes this reason.
-fn field(declared: &Value, reason: Option<Reason>) -> String {
+fn field(declared: &Value, reason: Option<Reason>, sentence: &str) -> String {
     const ENGINES: [&str; 4] = ["postgres", "valkey", "rabbitmq", "kafka"];
     let engine = ENGINES
         .into_iter()
@@ -111,6 +122,15 @@ fn field(declared: &Value, reason: Option<Reason>) -> String {
         Some(Reason::QueueMissing) => ".source.rabbitmq.queue".to_owned(),
         Some(Reason::HandlerFailing) => ".handler".to_owned(),
         Some(Reason::QuotaExceeded) => ".replicas".to_owned(),
+        Some(Reason::RuleBroken) => match sentence
+            .split(';')
+            .next()
+            .and_then(|it| it.split('`').nth(1))
+        {
+            Some("backup") => ".backup".to_owned(),
+            Some(field) => of_engine(&format!(".{field}")),
+            None => String::new(),
+        },
         _ => String::new(),
     }
 }

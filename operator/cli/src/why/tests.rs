@@ -213,6 +213,28 @@ fn a_missing_secret_leads_to_the_line_that_names_it() {
 }
 
 #[test]
+fn a_broken_rule_leads_to_the_field_of_its_component() {
+    for (rule, field) in [
+        (
+            "`replicas` of AppService/shop-web must be at least 3, but is 1",
+            "spec.services[1].replicas",
+        ),
+        (
+            "the image 'acme/nope:1' of AppService/shop-web must be from registry.example",
+            "spec.services[1].image",
+        ),
+    ] {
+        let detail = format!("breaks a rule of Environment/shop-production: {rule}");
+        let report = platform_with(&json!({
+            "conditions": conditions("RuleBroken", ""),
+            "cause": {"component": "shop", "object": "AppPlatform/shop", "detail": detail},
+        }));
+        let explained = explain(&report, &Namespace::default(), &[source()], Style::PLAIN);
+        assert!(explained.contains(&format!("({field})")), "{explained}");
+    }
+}
+
+#[test]
 fn a_reason_of_a_newer_operator_is_shown_with_its_message() {
     let report = platform("SomethingNew", "web/Pod/x: it is new; do this");
     let explained = explain(&report, &Namespace::default(), &[], Style::PLAIN);

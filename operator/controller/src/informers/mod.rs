@@ -1,7 +1,7 @@
 //! Watched objects in memory.
 //!
 //! There is one watch for each kind. It keeps only what a pass reads: all objects of Orlop's kinds,
-//! all ResourceQuotas, and of the other kinds the objects with Orlop's label. Secrets and
+//! all Namespaces and ResourceQuotas, and of the other kinds the objects with Orlop's label. Secrets and
 //! PersistentVolumeClaims are not watched.
 //!
 //! Each change [wakes](wake_ups) the objects that it affects.
@@ -16,46 +16,69 @@ use std::fmt::Debug;
 
 use futures::{FutureExt as _, future::BoxFuture};
 use k8s_openapi::{
-    NamespaceResourceScope,
+    ClusterResourceScope, NamespaceResourceScope,
     api::{
         apps::v1::{ControllerRevision, Deployment, StatefulSet},
         autoscaling::v2::HorizontalPodAutoscaler,
         batch::v1::{CronJob, Job},
-        core::v1::{ConfigMap, Pod, ResourceQuota, Service, ServiceAccount},
+        core::v1::{ConfigMap, LimitRange, Namespace, Pod, ResourceQuota, Service, ServiceAccount},
         discovery::v1::EndpointSlice,
-        networking::v1::Ingress,
+        networking::v1::{Ingress, NetworkPolicy},
         policy::v1::PodDisruptionBudget,
         rbac::v1::{Role, RoleBinding},
     },
 };
-use kube::Resource;
+use kube::{Api, Client, Resource};
 use orlop_crds::{
-    AppPlatform, AppService, Backup, BrokerTier, CacheTier, DatabaseTier, Restore, WorkerPool,
+    AppPlatform, AppService, Backup, BrokerTier, CacheTier, DatabaseTier, Environment,
+    EnvironmentNamespace, Restore, WorkerPool,
 };
-use orlop_plan::{Kind, Object, Owner};
+use orlop_plan::{Kind, Neighbour, Object, Owner};
 use serde::de::DeserializeOwned;
 use tokio::{sync::watch as channel, task::JoinSet};
 
 pub(crate) use self::{queues::Queues, store::Store, watch::LIFETIME as WATCH_LIFETIME};
 use self::{
     wake_ups::{
-        child_changed, config_map_changed, kept_field_changed, primary_changed, quota_changed,
+        child_changed, config_map_changed, kept_field_changed, namespace_changed, primary_changed,
+        quota_changed,
     },
     watch::{Selection, Watch, strip_autoscaler, strip_pod},
 };
-use crate::{controller::Context, key::ObjectKey};
+use crate::{controller::Context, key::ObjectKey, kinds::Primary as _};
 
 /// A watched kind.
 pub(crate) trait Watched:
-    Resource<DynamicType = (), Scope = NamespaceResourceScope>
-    + Clone
-    + Debug
-    + DeserializeOwned
-    + Send
-    + Sync
-    + 'static
+    Resource<DynamicType = (), Scope: Scope> + Clone + Debug + DeserializeOwned + Send + Sync + 'static
 {
     fn store(informers: &Informers) -> &Store<Self>;
+}
+
+/// Whether the objects of a kind are in namespaces.
+pub(crate) trait Scope: Sized {
+    /// The objects of one namespace, or of all.
+    fn api<T: Resource<DynamicType = (), Scope = Self>>(
+        client: Client,
+        namespace: Option<&str>,
+    ) -> Api<T>;
+}
+
+impl Scope for NamespaceResourceScope {
+    fn api<T: Resource<DynamicType = (), Scope = Self>>(
+        client: Client,
+        namespace: Option<&str>,
+    ) -> Api<T> {
+        match namespace {
+            Some(namespace) => Api::namespaced(client, namespace),
+            None => Api::all(client),
+        }
+    }
+}
+
+impl Scope for ClusterResourceScope {
+    fn api<T: Resource<DynamicType = (), Scope = Self>>(client: Client, _: Option<&str>) -> Api<T> {
+        Api::all(client)
+    }
 }
 
 /// Declares [`Informers`] with one store for each watched kind.
@@ -64,8 +87,9 @@ macro_rules! informers {
     ($($own:ident),*) => {
         informers! {
             objects: $($own,)* ConfigMap, ControllerRevision, CronJob, Deployment, HorizontalPodAutoscaler,
-                Ingress, Job, PodDisruptionBudget, Role, RoleBinding, Service, ServiceAccount, StatefulSet;
-            others: EndpointSlice, Pod, ResourceQuota;
+                Ingress, Job, LimitRange, Namespace, NetworkPolicy, PodDisruptionBudget, ResourceQuota, Role,
+                RoleBinding, Service, ServiceAccount, StatefulSet;
+            others: EndpointSlice, Pod;
         }
     };
     (objects: $($object:ident),*; others: $($other:ident),*;) => {
@@ -147,6 +171,18 @@ impl Informers {
         objects.is_none_or(|objects| objects.has_received(namespace, version))
     }
 
+    /// All objects of Orlop in the namespace.
+    pub(crate) fn neighbours(&self, namespace: &str) -> Vec<Neighbour> {
+        let mut all = Vec::new();
+        macro_rules! add {
+            ($($kind:ident),*) => {
+                $(all.extend(self.store::<$kind>().in_namespace(namespace).iter().map(|it| it.neighbour()));)*
+            };
+        }
+        orlop_crds::for_each_kind!(add);
+        all
+    }
+
     /// Whether the object with this UID is deleted or being deleted.
     pub(crate) fn is_gone(&self, kind: Kind, key: &ObjectKey, uid: &str) -> bool {
         self.get(kind, key).is_none_or(|object| {
@@ -160,14 +196,16 @@ impl Informers {
 pub(crate) struct Watches {
     listed: Vec<channel::Receiver<bool>>,
     tasks: JoinSet<()>,
+    has_environments: bool,
 }
 
 impl Watches {
     /// Starts one watch for each kind, or one for each kind and namespace if namespaces are given.
-    pub(crate) fn start(context: &Context, namespaces: &[String]) -> Self {
+    pub(crate) fn start(context: &Context, namespaces: &[String], has_environments: bool) -> Self {
         let mut watches = Self {
             listed: Vec::new(),
             tasks: JoinSet::new(),
+            has_environments,
         };
         if namespaces.is_empty() {
             watches.start_in(context, None);
@@ -188,6 +226,12 @@ impl Watches {
 
         let quotas = Watch::<ResourceQuota>::new(context, namespace, Selection::All, quota_changed);
         self.spawn(quotas);
+        self.spawn(Watch::new(
+            context,
+            namespace,
+            Selection::All,
+            namespace_changed,
+        ));
         let autoscalers = Watch::<HorizontalPodAutoscaler>::new(
             context,
             namespace,
@@ -211,6 +255,8 @@ impl Watches {
         self.start_children::<EndpointSlice>(context, namespace);
         self.start_children::<Ingress>(context, namespace);
         self.start_children::<Job>(context, namespace);
+        self.start_children::<LimitRange>(context, namespace);
+        self.start_children::<NetworkPolicy>(context, namespace);
         self.start_children::<PodDisruptionBudget>(context, namespace);
         self.start_children::<Role>(context, namespace);
         self.start_children::<RoleBinding>(context, namespace);
@@ -225,6 +271,10 @@ impl Watches {
     }
 
     fn spawn<T: Watched>(&mut self, watch: Watch<T>) {
+        let kind = Kind::parse(&T::kind(&()));
+        if !self.has_environments && kind.is_some_and(Kind::is_only_for_environments) {
+            return;
+        }
         self.listed.push(watch.listed());
         self.tasks.spawn(watch.run());
     }

@@ -67,8 +67,8 @@ impl Queues {
 
     pub(super) fn add_owners(&self, metadata: &ObjectMeta) {
         let namespace = metadata.namespace.as_deref().unwrap_or_default();
-        for ObjectName { kind, name } in owners::names(metadata) {
-            self.add((kind, ObjectKey::new(namespace, &name)));
+        for owner in owners::names(metadata) {
+            self.add((owner.kind, ObjectKey::named(&owner, namespace)));
         }
     }
 

@@ -23,7 +23,8 @@ struct Inner<T> {
     /// By [`owners::index_keys`].
     by_owner: HashMap<String, BTreeSet<ObjectKey>>,
     /// Highest resource version of each namespace. The versions of one kind can be compared as
-    /// numbers (KEP-5504). Entries are small and are not removed.
+    /// numbers (KEP-5504). The empty name has the highest of all, which an Environment waits for. Entries
+    /// are small and are not removed.
     progress: HashMap<String, u64>,
 }
 
@@ -188,11 +189,14 @@ impl<T: Resource<DynamicType = ()>> Inner<T> {
     fn advance(&mut self, metadata: &ObjectMeta) {
         let version = metadata.resource_version.as_deref();
         let version = version.and_then(|text| text.parse::<u64>().ok());
-        if let (Some(namespace), Some(version)) = (&metadata.namespace, version) {
+        let Some(version) = version else {
+            return;
+        };
+        for namespace in metadata.namespace.as_deref().into_iter().chain([""]) {
             match self.progress.get_mut(namespace) {
                 Some(received) => *received = version.max(*received),
                 None => {
-                    self.progress.insert(namespace.clone(), version);
+                    self.progress.insert(namespace.to_owned(), version);
                 }
             }
         }

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use k8s_openapi::api::core::v1::{ConfigMap, ResourceQuota};
+use k8s_openapi::api::core::v1::{ConfigMap, Namespace, ResourceQuota};
 use kube::Resource;
-use orlop_crds::CommonStatus;
-use orlop_plan::ObjectName;
+use orlop_crds::{AppPlatform, CommonStatus, EnvironmentNamespace};
+use orlop_plan::{Kind, ObjectName, Reconcile as _};
 
 use super::{Informers, Queues, store::Change};
 use crate::{key::ObjectKey, kinds::Primary};
@@ -60,7 +60,7 @@ fn differs_beside<T: Resource + Clone + PartialEq>(change: &Change<T>, ignored: 
 }
 
 /// Wakes the object itself, its AppPlatform and its target. A change of its spec or its readiness also wakes
-/// the objects that refer to it.
+/// the objects that refer to it, and a change of its flows those that write NetworkPolicies.
 pub(super) fn primary_changed<K: Primary>(
     change: &Change<K>,
     informers: &Informers,
@@ -79,7 +79,45 @@ pub(super) fn primary_changed<K: Primary>(
     if let Some(ObjectName { kind, name }) = state.target() {
         queues.add((kind, ObjectKey::new(&key.namespace, &name)));
     }
+    let neighbour = |state: &Option<Arc<K>>| state.as_deref().map(K::neighbour);
+    if K::KIND == Kind::EnvironmentNamespace {
+        if change.changes_spec() {
+            environment_changed(&key.namespace, informers, queues);
+        }
+    } else if neighbour(&change.before) != neighbour(&change.after) {
+        wake_where(
+            &key.namespace,
+            informers,
+            queues,
+            AppPlatform::needs_neighbours,
+        );
+        wake_where(
+            &key.namespace,
+            informers,
+            queues,
+            EnvironmentNamespace::needs_neighbours,
+        );
+    }
     queues.add((K::KIND, key));
+}
+
+/// Wakes all objects of the namespace, which have other defaults and rules, and each Environment that
+/// names the namespace.
+fn environment_changed(namespace: &str, informers: &Informers, queues: &Queues) {
+    macro_rules! wake {
+        ($($kind:ident),*) => {
+            $(wake_where(namespace, informers, queues, |_: &orlop_crds::$kind| true);)*
+        };
+    }
+    orlop_crds::for_each_kind!(wake);
+    queues.add_readers("", &ObjectName::new(Kind::EnvironmentNamespace, namespace));
+}
+
+/// Wakes each Environment that names the namespace.
+pub(super) fn namespace_changed(change: &Change<Namespace>, _: &Informers, queues: &Queues) {
+    if let Some(name) = change.states().find_map(|it| it.metadata.name.as_deref()) {
+        queues.add_readers("", &ObjectName::new(Kind::Namespace, name));
+    }
 }
 
 fn is_ready<K: Primary>(state: Option<&K>) -> bool {
@@ -87,7 +125,7 @@ fn is_ready<K: Primary>(state: Option<&K>) -> bool {
     status.is_some_and(CommonStatus::is_ready)
 }
 
-/// Wakes the objects of the namespace whose release waits for quota.
+/// Wakes the objects of the namespace whose release waits for quota, and the one that reports its use.
 pub(super) fn quota_changed(
     change: &Change<ResourceQuota>,
     informers: &Informers,
@@ -99,16 +137,28 @@ pub(super) fn quota_changed(
     };
     macro_rules! wake {
         ($($kind:ident),*) => {
-            $(wake_waiting::<orlop_crds::$kind>(namespace, informers, queues);)*
+            $(wake_where(namespace, informers, queues, waits_for_quota::<orlop_crds::$kind>);)*
         };
     }
     orlop_crds::for_each_kind!(wake);
+    wake_where(namespace, informers, queues, |_: &EnvironmentNamespace| {
+        true
+    });
 }
 
-fn wake_waiting<K: Primary>(namespace: &str, informers: &Informers, queues: &Queues) {
+fn waits_for_quota<K: Primary>(object: &K) -> bool {
+    let record = object.status().and_then(K::releases);
+    record.is_some_and(|record| record.shortage.is_some())
+}
+
+fn wake_where<K: Primary>(
+    namespace: &str,
+    informers: &Informers,
+    queues: &Queues,
+    is_affected: fn(&K) -> bool,
+) {
     for object in informers.store::<K>().in_namespace(namespace) {
-        let record = object.status().and_then(K::releases);
-        if record.is_some_and(|record| record.shortage.is_some()) {
+        if is_affected(&object) {
             queues.of::<K>().add(ObjectKey::of(object.meta()));
         }
     }

@@ -24,7 +24,7 @@ use kube::{
 use orlop_plan::labels;
 use tokio::sync::watch as channel;
 
-use super::{Informers, Queues, Watched, backoff::WatchBackoff, store::Change};
+use super::{Informers, Queues, Scope as _, Watched, backoff::WatchBackoff, store::Change};
 use crate::{
     controller::Context,
     error_chain::ErrorChain,
@@ -115,10 +115,8 @@ impl<T: Watched> Watch<T> {
     }
 
     fn events(&self) -> BoxStream<'static, watcher::Result<Event<DeserializeGuard<T>>>> {
-        let api: Api<DeserializeGuard<T>> = match &self.namespace {
-            Some(namespace) => Api::namespaced(self.client.clone(), namespace),
-            None => Api::all(self.client.clone()),
-        };
+        let api: Api<DeserializeGuard<T>> =
+            T::Scope::api(self.client.clone(), self.namespace.as_deref());
         let config = watcher::Config::default().page_size(PAGE);
         let config = config.timeout(u32::try_from(LIFETIME.as_secs()).unwrap_or(u32::MAX));
         let config = match self.selection {

@@ -5,6 +5,7 @@
 
 mod cache_proxies;
 mod checks;
+mod denied_port;
 mod kafka;
 mod pods;
 mod postgres;

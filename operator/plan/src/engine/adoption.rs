@@ -27,6 +27,10 @@ impl Adoption {
         if belongs_to_predecessor(found, owner) {
             return Self::Stale;
         }
+        // A namespace has no owner. It was created after it was observed.
+        if desired.kind() == Kind::Namespace {
+            return Self::Stale;
+        }
         match Ownership::of(found, owner) {
             Ownership::Own => (),
             Ownership::Left => return Self::Stale,

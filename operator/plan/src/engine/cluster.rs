@@ -6,6 +6,7 @@ use std::{
 };
 
 use k8s_openapi::api::core::v1::Pod;
+use orlop_contract::address::Range;
 use orlop_crds::pod::PodOptions;
 
 use crate::kube::{
@@ -29,6 +30,21 @@ pub struct Cluster {
     pub registries: BTreeSet<String>,
     /// Names of the Secrets with credentials for these registries.
     pub pull_secrets: Vec<String>,
+    pub network: Network,
+}
+
+/// What NetworkPolicies need to know about the installation.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Network {
+    pub operator_namespace: String,
+    /// Namespaces whose pods may read metrics.
+    pub monitoring_namespaces: Vec<String>,
+    /// Ports of the API server: that of its Service and its own.
+    pub api_server_ports: Vec<u16>,
+    /// Addresses of the API server. Empty means all.
+    pub api_server_ranges: Vec<Range>,
+    /// Image with the program `orlop-wait`. Without one, isolated pods start at once.
+    pub wait_image: Option<String>,
 }
 
 /// Number of nodes that can run some pods, and of their zones.

@@ -151,13 +151,13 @@ pub(super) fn ready_changed(before: &[Condition], after: &[Condition]) -> Option
     })
 }
 
-/// Events for an autoscaler or a backup that has stopped working. `Ready` does not show that.
+/// Events for an autoscaler, a backup or an isolation that has stopped working. `Ready` does not show that.
 pub(super) fn stopped_working(before: &[Condition], after: &[Condition]) -> Vec<Notice> {
     let notice = |(kind, action)| {
         let stopped = |list| {
             let condition = find(list, kind).filter(|it| it.status == "False")?;
             let reason = Reason::parse(&condition.reason)?;
-            let is_starting = kind == ConditionType::DataProtected && reason.is_transient();
+            let is_starting = kind != ConditionType::ScalingActive && reason.is_transient();
             (!is_starting).then_some((reason, condition))
         };
         let (reason, condition) = stopped(after).filter(|_| stopped(before).is_none())?;
@@ -171,6 +171,7 @@ pub(super) fn stopped_working(before: &[Condition], after: &[Condition]) -> Vec<
     let watched = [
         (ConditionType::ScalingActive, "Scale"),
         (ConditionType::DataProtected, "Backup"),
+        (ConditionType::Isolated, "Isolate"),
     ];
     watched.into_iter().filter_map(notice).collect()
 }

@@ -197,7 +197,23 @@ pub(super) struct Difference<'a> {
 }
 
 pub(super) fn differences<'a>(desired: &'a Value, live: &'a Value) -> Vec<Difference<'a>> {
-    compare("", desired, live)
+    let mut differences = compare("", desired, live);
+    let (spec, stored) = (&desired["spec"], &live["spec"]);
+    if desired["kind"] == Kind::NetworkPolicy.as_str() && !is_same_policy(spec, stored) {
+        differences.extend(within("spec", different(spec, stored)));
+    }
+    differences
+}
+
+/// Every further field of a NetworkPolicy changes what it allows, even an empty selector. The API
+/// omits only an empty list of rules.
+fn is_same_policy(desired: &Value, live: &Value) -> bool {
+    ["podSelector", "policyTypes", "ingress", "egress"]
+        .into_iter()
+        .all(|field| {
+            let is_omitted = live[field].is_null() && is_empty(&desired[field]);
+            is_omitted || desired[field] == live[field]
+        })
 }
 
 /// Maps that the API treats as one value. A further key changes their meaning.

@@ -4,12 +4,12 @@
 //! not. So an object records its changes in the annotation [`FIT`](labels::FIT), and keeps them until
 //! its template changes anyway, or until its pods cannot start with them.
 
-use k8s_openapi::api::core::v1::{LocalObjectReference, PodSpec};
+use k8s_openapi::api::core::v1::{Container, LocalObjectReference, PodSpec, SecurityContext};
 use orlop_crds::pod::PodOptions;
 use serde::{Deserialize, Serialize};
 
 use super::Observed;
-use crate::kube::{Kind, Object, diagnosis, labels};
+use crate::kube::{Kind, Object, diagnosis, labels, pods};
 
 /// A part of the message with which OpenShift refuses a user or a group.
 const USER_REFUSED: &str = "security context constraint";
@@ -25,6 +25,11 @@ struct Fit {
     /// Whether the spreading over zones is removed. The scheduler ignores all preferences for a node
     /// that lacks the label of one of them, so the pods would not be spread over nodes either.
     without_zones: bool,
+    /// Image of an init container that lets an isolated pod wait. The other nodes allow a new pod's
+    /// connections only when their network plugins have learned its address. Until then a migration
+    /// could not reach its database, nor the edge a ready service.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    wait_image: Option<String>,
 }
 
 /// `keeps_pods` says whether an object has the pod template of the live one.
@@ -56,12 +61,15 @@ pub(super) fn fit<E>(
 impl Fit {
     fn wanted(pod: &PodSpec, observed: &Observed) -> Self {
         let cluster = &observed.cluster;
-        let mut containers = pod
+        let wait_image = cluster.network.wait_image.clone();
+        let wait_image = wait_image.filter(|_| observed.surroundings.is_isolated());
+        let containers = pod
             .containers
             .iter()
             .chain(pod.init_containers.iter().flatten());
-        let has_own_image = containers.any(|container| {
-            let parts = container.image.as_ref().and_then(|it| it.rsplit_once('/'));
+        let mut images = containers.flat_map(|it| &it.image).chain(&wait_image);
+        let has_own_image = images.any(|image| {
+            let parts = image.rsplit_once('/');
             parts.is_some_and(|(registry, _)| cluster.registries.contains(registry))
         });
         // A pod with a pull Secret does not get those of its ServiceAccount, so one that the
@@ -77,6 +85,7 @@ impl Fit {
             pull_secrets: pull_secrets.cloned().collect(),
             assigned_users: has_fixed_group(pod) && has_assigned_users(observed),
             without_zones: spread.any(|it| it.topology_key == labels::HOSTNAME) && has_no_zones(),
+            wait_image,
         }
     }
 
@@ -112,6 +121,9 @@ impl Fit {
                 secrets.push(LocalObjectReference { name: name.clone() });
             }
         }
+        if let Some(image) = &self.wait_image {
+            wait_first(pod, image);
+        }
         // Users can declare only the user of a container. That of the pod is always Orlop's.
         if let Some(context) = pod
             .security_context
@@ -128,6 +140,26 @@ impl Fit {
         annotations.insert(labels::FIT.to_owned(), serde_json::json!(self).to_string());
         object
     }
+}
+
+/// It has the resources of the main container, so the pod needs no more quota than without it.
+fn wait_first(pod: &mut PodSpec, image: &str) {
+    let before = pod.init_containers.get_or_insert_default();
+    if before.iter().any(|it| it.name == pods::WAIT) {
+        return;
+    }
+    let container = Container {
+        name: pods::WAIT.to_owned(),
+        image: Some(image.to_owned()),
+        command: Some(vec![format!("/usr/local/bin/{}", pods::WAIT)]),
+        resources: pod.containers.first().and_then(|it| it.resources.clone()),
+        security_context: Some(SecurityContext {
+            read_only_root_filesystem: Some(true),
+            ..pods::restricted_container()
+        }),
+        ..pods::container()
+    };
+    before.insert(0, container);
 }
 
 fn has_fixed_group(pod: &PodSpec) -> bool {

@@ -13,13 +13,14 @@ use k8s_openapi::api::{
 
 use orlop_crds::{AppService, Backup, BrokerTier, CommonStatus, DatabaseTier, Restore};
 
-use super::{Cluster, Entropy, Password};
+use super::{Cluster, Entropy, Password, Surroundings};
 use crate::{
     Snapshots,
     kube::{Kind, Object, ObjectName, Owner, owners::Ownership},
 };
 
-/// Everything that one pass has read. All objects are in the namespace of the reconciled object.
+/// Everything that one pass has read. All objects are in the namespace of the reconciled object, unless
+/// that is an Environment.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Observed {
     /// Objects that belong to the owner, and objects of Kubernetes that an earlier owner left.
@@ -51,6 +52,8 @@ pub struct Observed {
     pub databases: Vec<DatabaseTier>,
     /// Referenced Backups.
     pub backups: Vec<Backup>,
+    /// Referenced Namespaces and EnvironmentNamespaces. They are never deleted for being in this list.
+    pub namespaces: Vec<Object>,
     /// Restores whose [target](crate::Reconcile::target) is the reconciled object.
     pub restores: Vec<Restore>,
     /// Requested Secrets that exist.
@@ -65,6 +68,7 @@ pub struct Observed {
     /// Last answers of the data services.
     pub snapshots: Snapshots,
     pub cluster: Cluster,
+    pub surroundings: Surroundings,
     pub entropy: Entropy,
     /// A new certificate, if the plan [needs one](crate::Reconcile::needs_certificate).
     pub certificate: Option<Certificate>,
@@ -146,6 +150,7 @@ impl Observed {
             Object::BrokerTier(broker) => self.brokers.push(*broker),
             Object::DatabaseTier(database) => self.databases.push(*database),
             Object::Backup(backup) => self.backups.push(*backup),
+            Object::Namespace(_) | Object::EnvironmentNamespace(_) => self.namespaces.push(object),
             _ => (),
         }
         if is_ready {
@@ -166,8 +171,9 @@ impl Observed {
     }
 
     pub(crate) fn get(&self, kind: Kind, name: &str) -> Option<&Object> {
-        let mut objects = self.children.iter().chain(&self.left_components);
+        let objects = self.children.iter().chain(&self.left_components);
         objects
+            .chain(&self.namespaces)
             .find(|object| object.kind() == kind && object.metadata().name.as_deref() == Some(name))
     }
 

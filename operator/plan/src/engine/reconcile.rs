@@ -4,10 +4,10 @@ use std::{collections::BTreeSet, fmt::Debug};
 
 use jiff::Timestamp;
 use kube::{Resource, core::object::HasStatus};
-use orlop_crds::{CommonStatus, release::ReleaseRecord};
+use orlop_crds::{CommonStatus, Reason, environment::Rules, release::ReleaseRecord};
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::{Failure, Invalid, Observed, Plan, Report, fence, report};
+use super::{Failure, Invalid, Observed, Plan, Report, fence, report, rules};
 use crate::{
     Settings, Sources,
     kube::{Kind, ObjectName},
@@ -42,7 +42,7 @@ pub trait Reconcile:
     /// The first field with a value that the operator cannot use.
     fn validate(&self, settings: &Settings) -> Result<Self::Valid, Invalid>;
 
-    /// Objects of Orlop in the same namespace that the plan depends on.
+    /// Watched objects that the plan depends on. [`ObjectName::namespace`] says where they are.
     fn references(_valid: &Self::Valid) -> Vec<ObjectName> {
         Vec::new()
     }
@@ -69,6 +69,22 @@ pub trait Reconcile:
     /// all pods of the namespace. `observed` already has the objects of [`Self::configuration`].
     fn needs_pods_with_claims(_valid: &Self::Valid, _observed: &Observed) -> bool {
         false
+    }
+
+    /// Whether the plan needs all objects and pods of Orlop in the namespace, as NetworkPolicies do. A
+    /// changed [`Neighbour`](crate::Neighbour) then causes a pass.
+    fn needs_neighbours(&self) -> bool {
+        false
+    }
+
+    /// The rules of the Environment that the spec breaks, each as a sentence that names the object.
+    fn broken_rules(
+        &self,
+        _valid: &Self::Valid,
+        _rules: &Rules,
+        _observed: &Observed,
+    ) -> Vec<String> {
+        Vec::new()
     }
 
     /// Host names for a new certificate, if the plan needs one. A key cannot come from a pure function.
@@ -172,12 +188,16 @@ impl<'a, K: Reconcile> Reconciler<'a, K> {
         if fence::is_behind(self.object.meta(), observed) {
             return Plan::nothing(recorded.cloned().unwrap_or_default());
         }
+        let refused =
+            |it: &Invalid| report::unchanged(self.object, Reason::InvalidSpec, it.to_string());
         let report = match &self.valid {
             Ok(valid) => match K::refusal(valid, observed) {
-                None => K::plan(valid, recorded, observed, now),
-                Some(invalid) => report::invalid(self.object, &invalid),
+                None => rules::apply((self.object, valid), observed, now, || {
+                    K::plan(valid, recorded, observed, now)
+                }),
+                Some(invalid) => refused(&invalid),
             },
-            Err(invalid) => report::invalid(self.object, invalid),
+            Err(invalid) => refused(invalid),
         };
         report::plan(self.object, report, now)
     }

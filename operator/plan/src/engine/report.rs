@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use kube::Resource;
 use orlop_crds::{CommonStatus, ConditionType, Reason, RootCause};
 
-use super::{ConditionUpdate, Failure, Invalid, Notice, Plan, Reconcile, Writes, condition, fence};
+use super::{ConditionUpdate, Failure, Notice, Plan, Reconcile, Writes, condition, fence};
 use crate::{
     Action,
     kube::{metadata, text::shorten},
@@ -124,14 +124,18 @@ pub(crate) fn present_reason(
     readiness.map(Readiness::reason).or_else(recorded)
 }
 
-/// Report on an object that does not pass validation. It keeps everything as it is.
-pub(super) fn invalid<K: Reconcile>(object: &K, invalid: &Invalid) -> Report<K::Status> {
+/// Report on an object whose spec is refused. It keeps everything as it is.
+pub(super) fn unchanged<K: Reconcile>(
+    object: &K,
+    reason: Reason,
+    detail: String,
+) -> Report<K::Status> {
     let status = object.status().cloned().unwrap_or_default();
     let writes = Writes {
         pruning: status.pruning().to_vec(),
         ..Writes::default()
     };
-    let cause = own_cause(object, Reason::InvalidSpec, invalid.to_string());
+    let cause = own_cause(object, reason, detail);
     Report::new(status, Readiness::from(cause), writes)
 }
 

@@ -10,6 +10,8 @@ pub const MANAGED_BY: &str = "app.kubernetes.io/managed-by";
 pub const ORLOP: &str = "orlop";
 /// Label: name of the component.
 pub const NAME: &str = "app.kubernetes.io/name";
+/// [`NAME`] of the operator's own pods.
+pub const OPERATOR: &str = "orlop-operator";
 /// Label: name of the application.
 pub const PART_OF: &str = "app.kubernetes.io/part-of";
 /// Label: UID of the owner.
@@ -27,6 +29,8 @@ pub const REVISION: &str = "orlop.dev/revision";
 pub const WRITER_OF: &str = "orlop.dev/writer-of-";
 /// Label: purpose of a Job and its pods. `migrate`, or `check-` and the name of the check.
 pub const JOB: &str = "orlop.dev/job";
+/// Label of the pod of a broker's Job: name of the BrokerTier. That pod has no labels of an owner.
+pub const TASK_OF: &str = "orlop.dev/task-of";
 /// Annotation of a migration's Job: start time of the release that needs it. A later release of the
 /// same revision runs the migration again.
 pub const BEGUN: &str = "orlop.dev/begun";
@@ -74,6 +78,14 @@ pub const RUN_AS_USER: &str = "orlop.dev/run-as-user";
 pub const FIT: &str = "orlop.dev/fit";
 /// Annotation of a pod template: fingerprint of the labels and annotations that the user declares.
 pub const DECLARED: &str = "orlop.dev/declared-metadata";
+/// Annotation of a ControllerRevision or a NetworkPolicy: the flows of its pods, as JSON.
+pub const FLOWS: &str = "orlop.dev/flows";
+/// Annotation of a component: the defaults that it has from an Environment, as JSON.
+pub const INHERITED: &str = "orlop.dev/inherited";
+/// Label that Kubernetes sets on a namespace: its name.
+pub const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
+/// Label of a namespace: the level of the Pod Security Standards that its pods must meet.
+pub const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
 /// Label of a node, and since Kubernetes 1.35 of its pods.
 pub const ZONE: &str = "topology.kubernetes.io/zone";
 /// Label of a node with its name.

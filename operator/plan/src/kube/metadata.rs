@@ -11,6 +11,7 @@ use crate::kube::labels as label;
 pub struct Owner<'a> {
     pub kind: &'static str,
     pub name: &'a str,
+    /// Empty for an Environment.
     pub namespace: &'a str,
     pub uid: &'a str,
 }

@@ -8,9 +8,10 @@ use k8s_openapi::{
         autoscaling::v2::HorizontalPodAutoscaler,
         batch::v1::{CronJob, Job},
         core::v1::{
-            ConfigMap, PersistentVolumeClaim, PodTemplateSpec, Secret, Service, ServiceAccount,
+            ConfigMap, LimitRange, Namespace, PersistentVolumeClaim, PodTemplateSpec,
+            ResourceQuota, Secret, Service, ServiceAccount,
         },
-        networking::v1::Ingress,
+        networking::v1::{Ingress, NetworkPolicy},
         policy::v1::PodDisruptionBudget,
         rbac::v1::{Role, RoleBinding},
     },
@@ -35,8 +36,12 @@ macro_rules! kinds {
             HorizontalPodAutoscaler: HorizontalPodAutoscaler,
             Ingress: Ingress,
             Job: Job,
+            LimitRange: LimitRange,
+            Namespace: Namespace,
+            NetworkPolicy: NetworkPolicy,
             PersistentVolumeClaim: PersistentVolumeClaim,
             PodDisruptionBudget: PodDisruptionBudget,
+            ResourceQuota: ResourceQuota,
             Role: Role,
             RoleBinding: RoleBinding,
             Secret: Secret,
@@ -152,6 +157,18 @@ impl Kind {
     pub fn parse(text: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|kind| kind.as_str() == text)
     }
+
+    /// Whether its objects belong to the whole cluster, and not to a namespace.
+    #[must_use]
+    pub const fn is_cluster_scoped(self) -> bool {
+        matches!(self, Self::Environment | Self::Namespace)
+    }
+
+    /// Whether the operator uses the kind only for Environments. Without them it has no right to watch it.
+    #[must_use]
+    pub const fn is_only_for_environments(self) -> bool {
+        self.is_cluster_scoped() || matches!(self, Self::EnvironmentNamespace | Self::LimitRange)
+    }
 }
 
 impl fmt::Display for Kind {
@@ -173,6 +190,17 @@ impl ObjectName {
         Self {
             kind,
             name: name.to_owned(),
+        }
+    }
+
+    /// Namespace of the object, as seen from an object in the namespace `own`. It is empty for objects
+    /// of the whole cluster. An EnvironmentNamespace has the name of its namespace.
+    #[must_use]
+    pub fn namespace<'a>(&'a self, own: &'a str) -> &'a str {
+        match self.kind {
+            kind if kind.is_cluster_scoped() => "",
+            Kind::EnvironmentNamespace => &self.name,
+            _ => own,
         }
     }
 }

@@ -44,7 +44,10 @@ impl Ownership {
 pub fn index_keys(metadata: &ObjectMeta) -> impl Iterator<Item = String> + '_ {
     let namespace = metadata.namespace.as_deref().unwrap_or_default();
     let owner = label(metadata, labels::OWNER_KIND).zip(label(metadata, labels::OWNER_NAME));
-    let by_name = owner.map(|(kind, name)| name_key(namespace, kind, name));
+    let by_name = owner.map(|(kind, name)| {
+        let is_cluster_scoped = Kind::parse(kind).is_some_and(Kind::is_cluster_scoped);
+        name_key(if is_cluster_scoped { "" } else { namespace }, kind, name)
+    });
     uids(metadata).chain(by_name)
 }
 
@@ -69,7 +72,7 @@ pub fn uids(metadata: &ObjectMeta) -> impl Iterator<Item = String> + '_ {
     from_label.into_iter().chain(from_references)
 }
 
-/// Kinds and names of the owners. They are in the namespace of the object.
+/// Kinds and names of the owners. [`ObjectName::namespace`] says where they are.
 pub fn names(metadata: &ObjectMeta) -> impl Iterator<Item = ObjectName> + '_ {
     let from_labels = label(metadata, labels::OWNER_KIND).zip(label(metadata, labels::OWNER_NAME));
     let from_references =

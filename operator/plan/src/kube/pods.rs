@@ -29,6 +29,8 @@ use crate::engine::diff::fingerprint;
 /// Delay between the deletion of a pod and its stop signal. Meanwhile kube-proxy removes the pod
 /// from the Services on all nodes.
 pub(crate) const DRAIN_PAUSE_SECS: i64 = 5;
+/// Name of the init container that lets an isolated pod wait, and of its program.
+pub(crate) const WAIT: &str = "orlop-wait";
 
 pub(crate) fn drain_pause() -> Lifecycle {
     Lifecycle {

@@ -232,10 +232,10 @@ fn is_pending(pod: &Pod) -> bool {
     phase(pod) == Some("Pending")
 }
 
-/// Whether an init container runs that is no sidecar.
+/// Whether an init container of the user runs that is no sidecar.
 fn is_initializing(pod: &Pod, job: &Job) -> bool {
     let mut containers = init_containers(pod).iter();
-    containers.any(|container| runs(container) && !is_sidecar(container, job))
+    containers.any(|it| runs(it) && it.name != crate::kube::pods::WAIT && !is_sidecar(it, job))
 }
 
 /// Whether the runtime could not start the command, for example because the image does not have it.

@@ -49,6 +49,7 @@ pub(crate) fn pod(program: &Program<'_>, main: Container) -> PodSpec {
         bindings,
     } = program;
     let ProgramOptions {
+        egress: _,
         env,
         env_from,
         service_account_name,
@@ -125,9 +126,14 @@ fn further(program: &Program<'_>, declared: &FurtherContainer) -> Container {
     probes::probed_sidecar(container, &probes.clone().unwrap_or_default())
 }
 
-/// Checks what the schema does not: names of containers and volumes, and the number of replicas
-/// that a volume allows. `main` is the name of the main container, `replicas` the maximum.
-pub(crate) fn check(extensions: &PodExtensions, main: &str, replicas: i32) -> Result<(), Invalid> {
+/// Checks what the schema does not: names of containers and volumes, the addresses in `egress`, and
+/// the number of replicas that a volume allows. `main` is the name of the main container, `replicas` the maximum.
+pub(crate) fn check(
+    (options, extensions): (&ProgramOptions, &PodExtensions),
+    main: &str,
+    replicas: i32,
+) -> Result<(), Invalid> {
+    crate::isolation::flows::check(&options.egress)?;
     let lists = [
         ("spec.initContainers", &extensions.init_containers),
         ("spec.sidecars", &extensions.sidecars),

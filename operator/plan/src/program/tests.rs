@@ -242,7 +242,12 @@ fn contradictions_within_a_pod_are_refused() {
         ),
         (claim(json!(["ReadWriteMany"])), 2, None),
     ] {
-        let refused = check(&extensions_of(&extensions), "web", replicas).err();
+        let refused = check(
+            (&ProgramOptions::default(), &extensions_of(&extensions)),
+            "web",
+            replicas,
+        )
+        .err();
         let field = refused.map(|refused| refused.field);
         assert_eq!(field.as_deref(), expected, "{extensions}");
     }

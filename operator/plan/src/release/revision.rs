@@ -17,7 +17,7 @@ use crate::{engine::diff::fingerprint, program::volumes};
 pub fn revision_fields(mut spec: Value) -> Value {
     if let Value::Object(fields) = &mut spec {
         // These fields change no pod.
-        for field in ["replicas", "scale", "expose", "appProtocol"] {
+        for field in ["replicas", "scale", "expose", "appProtocol", "egress"] {
             fields.remove(field);
         }
         let release = fields.remove("release");
@@ -36,7 +36,7 @@ impl Revision {
     const LENGTH: usize = 10;
 
     /// The revision that a spec declares. The hash covers everything except the number of replicas,
-    /// the Services and the release policy. Of the release policy it covers the migration. The values of
+    /// the Services, `egress` and the release policy. Of the release policy it covers the migration. The values of
     /// referenced ConfigMaps and Secrets are added by `program::configuration`.
     ///
     /// # Errors

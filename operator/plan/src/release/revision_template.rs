@@ -11,11 +11,12 @@ use k8s_openapi::{
     api::{apps::v1::ControllerRevision, batch::v1::JobSpec, core::v1::PodTemplateSpec},
     apimachinery::pkg::{apis::meta::v1::ObjectMeta, runtime::RawExtension},
 };
-use orlop_crds::release::ReleaseRecord;
+use orlop_crds::{Flow, release::ReleaseRecord};
 use serde_json::{Value, json};
 
 use crate::{
     Kind, Object, ObjectName, Observed,
+    isolation::flows,
     kube::labels,
     program::{
         configuration::{self, StoredCopies},
@@ -34,6 +35,8 @@ pub(crate) struct Template {
     /// Fingerprint of the values that the pods read without copies.
     values: Option<String>,
     pub(crate) users: Users,
+    /// Connections that the revision's spec declares. `None` if an earlier operator has stored it.
+    flows: Option<Vec<Flow>>,
     is_migrated: bool,
     /// Position in the history: the ControllerRevision's `revision`.
     ordinal: i64,
@@ -55,6 +58,7 @@ impl Template {
             copies: None,
             values: None,
             users: Users::default(),
+            flows: None,
             is_migrated: false,
             ordinal: own.map_or_else(next, |own| own.revision),
         }
@@ -75,6 +79,12 @@ impl Template {
         Self { values, ..self }
     }
 
+    /// The template of the declared revision, with the connections that the spec declares.
+    pub(crate) fn with_flows(self, flows: Vec<Flow>) -> Self {
+        let flows = Some(flows);
+        Self { flows, ..self }
+    }
+
     /// The template with numeric users for the containers that need them.
     pub(crate) fn with_users(self, users: Users) -> Self {
         Self { users, ..self }
@@ -93,11 +103,12 @@ impl Template {
         let mut pod = json!(self.pod);
         rename(&mut pod, renamed);
         let template = Self::new(name, serde_json::from_value(pod).ok()?, observed);
-        Some(
-            template
-                .with_copies(Some(copies))
-                .with_users(self.users.clone()),
-        )
+        Some(Self {
+            copies: Some(copies),
+            users: self.users.clone(),
+            flows: self.flows.clone(),
+            ..template
+        })
     }
 
     /// Template of the Deployment's pods.
@@ -130,6 +141,7 @@ impl Template {
             copies: copies.map(serde_json::from_value).transpose().ok()?,
             values: configuration::noted(&object.metadata).map(str::to_owned),
             users: Users::noted(&object.metadata),
+            flows: flows::noted(&object.metadata),
             is_migrated: is_migrated(object),
             ordinal: object.revision,
         })
@@ -166,6 +178,9 @@ impl Template {
             let named = annotations.into_iter();
             let named = named.map(|(name, text)| (name.to_owned(), text));
             metadata.annotations.get_or_insert_default().extend(named);
+        }
+        if let Some(declared) = &self.flows {
+            flows::note(&mut metadata, declared);
         }
         ControllerRevision {
             metadata,

@@ -12,6 +12,7 @@ mod compatibility;
 mod database;
 mod edge;
 mod edits;
+mod environments;
 mod jobs;
 #[path = "../simulator/api_server/merge.rs"]
 mod merge;

@@ -90,8 +90,13 @@ fn a_deleted_data_service_leaves_only_what_its_policy_keeps() {
 }
 
 fn kinds_of_applications() -> impl Iterator<Item = &'static Kind> {
-    let tasks = [Kind::Backup, Kind::Restore];
-    PRIMARY.iter().filter(move |kind| !tasks.contains(kind))
+    let others = [
+        Kind::Backup,
+        Kind::Restore,
+        Kind::Environment,
+        Kind::EnvironmentNamespace,
+    ];
+    PRIMARY.iter().filter(move |kind| !others.contains(kind))
 }
 
 fn application_with_all_kinds() -> Simulation {

@@ -8,6 +8,7 @@ metadata:
   labels: {team: a}
   annotations: {note: what it is for}
 spec:
+  isolated: true
   release:
     promote: {mode: Automatic}
     preview: {replicas: 2, header: {name: X-Preview, value: "next"}}
@@ -193,6 +194,10 @@ spec:
     podLabels: {disk: ssd}
     podAnnotations: {disk: any text}
     serviceAccountName: web
+    egress:
+    - {network: 203.0.113.0/24, ports: [123], protocol: UDP}
+    - {application: billing, component: api}
+    - {namespace: vault}
     appProtocol: tcp
     release:
       promote: {mode: Automatic}
@@ -270,6 +275,10 @@ spec:
     env: *env
     envFrom: *envFrom
     serviceAccountName: nightly
+    egress:
+    - {network: 203.0.113.0/24, ports: [123], protocol: UDP}
+    - {application: billing, component: api}
+    - {namespace: vault}
     imagePullSecrets: [{name: registry}]
     tolerations: *tolerations
     nodeSelector: {disk: ssd}
@@ -381,6 +390,10 @@ spec:
     podLabels: {disk: ssd}
     podAnnotations: {disk: any text}
     serviceAccountName: orders
+    egress:
+    - {network: 203.0.113.0/24, ports: [123], protocol: UDP}
+    - {application: billing, component: api}
+    - {namespace: vault}
     appProtocol: tcp
     release:
       promote: {mode: Automatic}
@@ -444,6 +457,10 @@ spec:
     env: *env
     envFrom: *envFrom
     serviceAccountName: post
+    egress:
+    - {network: 203.0.113.0/24, ports: [123], protocol: UDP}
+    - {application: billing, component: api}
+    - {namespace: vault}
     runAsUser: 1000
     volumes:
     - {name: config, path: /etc/app/app.conf, configMap: {name: app, key: app.conf, executable: true}}

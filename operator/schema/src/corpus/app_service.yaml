@@ -83,6 +83,10 @@ spec:
   podLabels: {disk: ssd}
   podAnnotations: {disk: any text}
   serviceAccountName: web
+  egress:
+  - {network: 203.0.113.0/24, ports: [123], protocol: UDP}
+  - {application: billing, component: api}
+  - {namespace: vault}
   appProtocol: tcp
   release:
     promote: {mode: Automatic}

@@ -13,6 +13,7 @@ mod application;
 mod brokers;
 mod caches;
 mod databases;
+mod environments;
 mod fields;
 mod location;
 mod objects;
@@ -112,11 +113,16 @@ fn seeds(kind: &Kind) -> Vec<Value> {
         "BrokerTier" => include_str!("broker_tier.yaml"),
         "CacheTier" => include_str!("cache_tier.yaml"),
         "DatabaseTier" => include_str!("database_tier.yaml"),
+        "Environment" | "EnvironmentNamespace" => include_str!("environment.yaml"),
         "Restore" => include_str!("restore.yaml"),
         "WorkerPool" => include_str!("worker_pool.yaml"),
         other => unreachable!("{other} has seeds"),
     };
-    serde_saphyr::from_multiple(text).expect("valid YAML")
+    let seeds: Vec<Value> = serde_saphyr::from_multiple(text).expect("valid YAML");
+    match kind.name.as_str() {
+        "EnvironmentNamespace" => seeds.into_iter().map(environments::of_namespace).collect(),
+        _ => seeds,
+    }
 }
 
 /// Returns the first value of each field of the spec.

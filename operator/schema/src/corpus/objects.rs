@@ -2,11 +2,11 @@
 
 use serde_json::{Value, json};
 
-use super::{Case, application, brokers, databases, tiers};
+use super::{Case, application, brokers, databases, environments, tiers};
 use crate::Kind;
 
 pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
-    let mut relations: Vec<_> = of_seed(0, identity()).collect();
+    let mut relations: Vec<_> = of_seed(0, identity(kind)).collect();
     match kind.name.as_str() {
         "AppPlatform" => relations.extend(of_application()),
         "AppService" => {
@@ -21,6 +21,7 @@ pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
             relations.extend(of_seed(0, tiers::jobs()));
             relations.extend(of_seed(0, promotion()));
             relations.extend(of_seed(0, preview()));
+            relations.extend(of_seed(0, environments::egress()));
         }
         "Backup" => relations.extend(of_seed(0, name_lengths(52))),
         "BrokerTier" => {
@@ -53,6 +54,12 @@ pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
             let store = databases::store("/spec/backup/store", "spec.backup.store");
             relations.extend(of_seed(3, store));
         }
+        "Environment" => {
+            relations.extend(of_seed(0, name_lengths(52)));
+            relations.extend(of_seed(0, environments::namespaces()));
+            relations.extend(of_seed(0, environments::settings()));
+        }
+        "EnvironmentNamespace" => relations.extend(of_seed(0, environments::settings())),
         "Restore" => {
             relations.extend(of_seed(0, name_lengths(52)));
             let store = databases::store("/spec/from/store", "spec.from.store");
@@ -171,7 +178,7 @@ fn preview() -> Vec<Relation<'static>> {
     )]
 }
 
-fn identity() -> Vec<Relation<'static>> {
+fn identity(kind: &Kind) -> Vec<Relation<'static>> {
     let bad = |what: &str, pointer: &str, value: Value, field| {
         (
             what.to_owned(),
@@ -247,14 +254,7 @@ fn identity() -> Vec<Relation<'static>> {
             "metadata.annotations",
         ),
     ];
-    for name in ["", "A", "a b", "1a", "a-", "-a", "a.b", "a_b", "ä"] {
-        relations.push(bad(
-            &format!("the name {name:?}"),
-            "/metadata/name",
-            json!(name),
-            "metadata.name",
-        ));
-    }
+    relations.extend(malformed_names(kind));
     relations.push((
         "a long label value and an annotation key with capitals".to_owned(),
         vec![
@@ -267,6 +267,18 @@ fn identity() -> Vec<Relation<'static>> {
         None,
     ));
     relations
+}
+
+fn malformed_names(kind: &Kind) -> impl Iterator<Item = Relation<'static>> {
+    let mut names = vec!["", "A", "a b", "a-", "-a", "a_b", "ä"];
+    // An EnvironmentNamespace has the name of its namespace, which only the operator can compare.
+    if kind.name != "EnvironmentNamespace" {
+        names.extend(["1a", "a.b"]);
+    }
+    names.into_iter().map(|name| {
+        let edits = vec![("/metadata/name".to_owned(), json!(name))];
+        (format!("the name {name:?}"), edits, Some("metadata.name"))
+    })
 }
 
 fn name_lengths(max: usize) -> Vec<Relation<'static>> {

@@ -25,6 +25,10 @@ spec:
   - {prefix: A_, secretRef: {name: a}}
   - {configMapRef: {name: b}}
   serviceAccountName: post
+  egress:
+  - {network: 203.0.113.0/24, ports: [123], protocol: UDP}
+  - {application: billing, component: api}
+  - {namespace: vault}
   runAsUser: 1000
   volumes:
   - {name: config, path: /etc/app/app.conf, configMap: {name: app, key: app.conf, executable: true}}

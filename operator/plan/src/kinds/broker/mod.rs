@@ -4,6 +4,7 @@
 //! `counts` and `window` for numbers of messages.
 
 mod counts;
+mod flows;
 pub(crate) mod kafka;
 mod nodes;
 pub(crate) mod rabbitmq;
@@ -12,7 +13,7 @@ mod validate;
 pub mod window;
 
 use jiff::Timestamp;
-use orlop_crds::{BindingReference, BrokerTier, BrokerTierStatus};
+use orlop_crds::{BindingReference, BrokerTier, BrokerTierStatus, environment::Rules};
 
 pub(crate) use counts::warning;
 pub use rabbitmq::{
@@ -22,7 +23,9 @@ pub use rabbitmq::{
 pub use window::History;
 
 use self::validate::{Engine, Hosting, ValidatedBroker};
-use crate::{Invalid, Kind, ObjectName, Observed, Reconcile, Report, Settings, Sources};
+use crate::{
+    Invalid, Kind, ObjectName, Observed, Reconcile, Report, Settings, Sources, kinds::environment,
+};
 
 impl Reconcile for BrokerTier {
     type Valid = ValidatedBroker;
@@ -60,6 +63,10 @@ impl Reconcile for BrokerTier {
             .map_or_else(Vec::new, |it| it.claims(observed))
     }
 
+    fn broken_rules(&self, _: &ValidatedBroker, rules: &Rules, _: &Observed) -> Vec<String> {
+        environment::broken_rules(&self.clone().into(), rules)
+    }
+
     fn sources(broker: &ValidatedBroker, observed: &Observed) -> Sources {
         match &broker.engine {
             Engine::RabbitMq(_) => Sources {
@@ -85,10 +92,12 @@ impl Reconcile for BrokerTier {
             observed,
             now,
         };
-        match &broker.engine {
+        let mut report = match &broker.engine {
             Engine::RabbitMq(queues) => rabbitmq::plan(pass, queues),
             Engine::Kafka(kafka) => kafka::plan(pass, kafka),
-        }
+        };
+        report.status.flows = flows::of(broker, observed);
+        report
     }
 }
 

@@ -14,6 +14,7 @@ mod conflicts;
 mod eviction;
 mod external;
 mod failover;
+mod flows;
 mod formation;
 mod helpers;
 pub mod machine;
@@ -37,7 +38,7 @@ mod workloads;
 mod zones;
 
 use jiff::Timestamp;
-use orlop_crds::{CacheTier, CacheTierStatus, Reason};
+use orlop_crds::{CacheTier, CacheTierStatus, Reason, environment::Rules};
 
 pub use action::Action;
 pub use cause::CacheCause;
@@ -61,7 +62,7 @@ pub(crate) use self::{
 use crate::{
     Invalid, Kind, ObjectName, Observed, Reconcile, Report, Settings, Sources, Writes,
     engine::{present_reason, soon},
-    kinds::tier::restarts,
+    kinds::{environment, tier::restarts},
 };
 
 /// Annotation on a CacheTier that asks for one failover. Its value is `<pod>@<epoch>`: the pod of a
@@ -112,6 +113,10 @@ impl Reconcile for CacheTier {
         }
     }
 
+    fn broken_rules(&self, _: &Hosting, rules: &Rules, _: &Observed) -> Vec<String> {
+        environment::broken_rules(&self.clone().into(), rules)
+    }
+
     fn sources(cache: &Hosting, observed: &Observed) -> Sources {
         let mut sources = Sources::default();
         match cache {
@@ -132,10 +137,12 @@ impl Reconcile for CacheTier {
         observed: &Observed,
         now: Timestamp,
     ) -> Report<CacheTierStatus> {
-        match cache {
+        let mut report = match cache {
             Hosting::Own(cache) => plan(&zones::fitted(cache, observed), recorded, observed, now),
             Hosting::External(cache) => external::plan(cache, recorded, observed, now),
-        }
+        };
+        report.status.flows = flows::of(cache, observed);
+        report
     }
 }
 

@@ -36,7 +36,7 @@ use crate::{
 /// never leads to the proxy.
 pub(super) const PORT_NAME: &str = "proxy";
 const HEALTH_PORT_NAME: &str = "health";
-const ROLE: &str = "proxy";
+pub(super) const ROLE: &str = "proxy";
 const BINDING_PATH: &str = "/etc/orlop/binding";
 const TLS_PATH: &str = "/etc/orlop/tls";
 

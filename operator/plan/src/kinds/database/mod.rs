@@ -11,6 +11,7 @@ mod binding;
 mod build;
 mod entry_point;
 mod external;
+pub(crate) mod flows;
 pub(crate) mod keys;
 mod login;
 mod names;
@@ -28,7 +29,7 @@ mod status;
 mod validate;
 
 use jiff::Timestamp;
-use orlop_crds::{DatabaseTier, DatabaseTierStatus};
+use orlop_crds::{DatabaseTier, DatabaseTierStatus, environment::Rules};
 
 pub(crate) use self::binding::READ_URL;
 use self::{
@@ -39,7 +40,8 @@ use self::{
 };
 pub use self::{login::DatabaseLogin, names::Names};
 use crate::{
-    Invalid, Kind, ObjectName, Observed, Reconcile, Report, Settings, Sources, kube::diagnosis,
+    Invalid, Kind, ObjectName, Observed, Reconcile, Report, Settings, Sources, kinds::environment,
+    kube::diagnosis,
 };
 
 impl Reconcile for DatabaseTier {
@@ -100,6 +102,10 @@ impl Reconcile for DatabaseTier {
         Keys::missing_certificate(tier, &names.keys(), &services, domain, observed)
     }
 
+    fn broken_rules(&self, _: &ValidatedDatabase, rules: &Rules, _: &Observed) -> Vec<String> {
+        environment::broken_rules(&self.clone().into(), rules)
+    }
+
     fn sources(database: &ValidatedDatabase, observed: &Observed) -> Sources {
         let pass = database.pass(observed);
         let pass = pass.filter(|pass| runner::agent_image(*pass).is_some());
@@ -124,7 +130,7 @@ impl Reconcile for DatabaseTier {
         now: Timestamp,
     ) -> Report<DatabaseTierStatus> {
         let tier = &database.tier;
-        match &database.engine {
+        let mut report = match &database.engine {
             Engine::External { secret_name } => {
                 external::plan(tier, secret_name, recorded, observed)
             }
@@ -136,6 +142,8 @@ impl Reconcile for DatabaseTier {
                 };
                 plan::plan(pass, now)
             }
-        }
+        };
+        report.status.flows = flows::of(database, observed);
+        report
     }
 }

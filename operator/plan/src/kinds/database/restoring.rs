@@ -31,6 +31,9 @@ use crate::{
     program::job,
 };
 
+/// Role of the pod of a restore's Job.
+pub(super) const ROLE: &str = "restore";
+
 /// Attempts of the Job. A backup server that restarts ends one.
 const ATTEMPTS: i32 = 3;
 
@@ -216,7 +219,7 @@ pub(super) fn objects(pass: Pass<'_>, image: &str) -> Vec<Object> {
     let pod = agent::base(image, &postgres.pods, postgres.resources.as_ref());
     let pod = agent::run(pod, "restore", &json!(config), &keys);
     let mut template = pod.pod(tier, agent::volume(Some(claim.name.clone())));
-    agent::add_label(&mut template, labels::ROLE, "restore");
+    agent::add_label(&mut template, labels::ROLE, ROLE);
     let job = Job {
         metadata: tier.metadata(name),
         spec: Some(job::unlimited(template, ATTEMPTS)),

@@ -46,7 +46,7 @@ const CONFIG_DIR: &str = "/etc/orlop/edge";
 /// Port of the Service for HTTP.
 pub(super) const HTTP_PORT: i32 = 80;
 /// Port of the image's metrics.
-const METRICS_PORT: i32 = 9090;
+pub(super) const METRICS_PORT: i32 = 9090;
 /// Time after the stop signal: 15 s for idle connections, then 30 s for open requests.
 const STOP_SECS: i64 = 15 + 30;
 /// Room for the cached responses, and for those that arrive before nginx removes old ones. The

@@ -3,7 +3,9 @@
 pub(crate) mod certificates;
 mod children;
 mod component;
+mod defaults;
 mod edge;
+mod flows;
 mod handover;
 mod ingress;
 mod jobs;
@@ -14,7 +16,11 @@ mod status;
 mod validate;
 
 use jiff::Timestamp;
-use orlop_crds::{AppPlatform, AppPlatformStatus, Reason};
+use orlop_crds::{
+    AppPlatform, AppPlatformStatus, Reason,
+    environment::{InheritedValue, Rules},
+};
+use serde_json::json;
 
 use self::{
     edge::DesiredEdge,
@@ -24,12 +30,19 @@ use self::{
     validate::ValidatedPlatform,
 };
 use crate::{
-    Invalid, Kind, ObjectName, Observed, Reconcile, Report, Settings, Writes,
-    engine::next_while_starting, kinds::cache, kube::quota, program::job,
+    Invalid, Kind, Object, ObjectName, Observed, Reconcile, Report, Settings, Sources, Writes,
+    engine::next_while_starting,
+    isolation::enforcement,
+    kinds::{cache, environment},
+    kube::quota,
+    program::job,
 };
 
 /// Component name of the edge. No other component may have it.
-const EDGE: &str = "edge";
+pub(crate) const EDGE: &str = "edge";
+/// Ports at which the pods of the edge accept requests.
+pub(crate) const EDGE_PORTS: [i32; 2] = [nginx::PORT, nginx::TLS_PORT];
+pub(crate) const EDGE_HEALTH_PORT: i32 = nginx::HEALTH_PORT;
 
 impl Reconcile for AppPlatform {
     type Valid = ValidatedPlatform;
@@ -50,6 +63,7 @@ impl Reconcile for AppPlatform {
         Kind::PersistentVolumeClaim,
         Kind::CronJob,
         Kind::Job,
+        Kind::NetworkPolicy,
     ];
 
     fn validate(&self, settings: &Settings) -> Result<ValidatedPlatform, Invalid> {
@@ -78,14 +92,40 @@ impl Reconcile for AppPlatform {
         release_settings::refusal(platform, observed)
     }
 
+    fn needs_neighbours(&self) -> bool {
+        self.spec.isolated
+    }
+
+    fn broken_rules(
+        &self,
+        platform: &ValidatedPlatform,
+        rules: &Rules,
+        observed: &Observed,
+    ) -> Vec<String> {
+        let (components, _) = components(platform, observed);
+        let of_components = components
+            .iter()
+            .flat_map(|it| environment::broken_rules(it, rules));
+        let of_jobs = platform.spec.jobs.iter().flat_map(|job| {
+            environment::foreign_images(&format!("the job '{}'", job.name), &json!(job), rules)
+        });
+        of_components.chain(of_jobs).collect()
+    }
+
+    fn sources(platform: &ValidatedPlatform, observed: &Observed) -> Sources {
+        Sources {
+            denied_port: flows::scope(platform).and_then(|it| enforcement::source(it, observed)),
+            ..Sources::default()
+        }
+    }
+
     fn plan(
         platform: &ValidatedPlatform,
         recorded: Option<&AppPlatformStatus>,
         observed: &Observed,
         now: Timestamp,
     ) -> Report<AppPlatformStatus> {
-        let mut declared = children::objects(platform);
-        cache::set_eviction_defaults(&mut declared, observed);
+        let (declared, effective) = components(platform, observed);
         let handover = Handover {
             platform,
             declared: &declared,
@@ -99,8 +139,12 @@ impl Reconcile for AppPlatform {
         let retiring = handover.retiring(|service| edge.is_some_and(|it| it.leads_to(service)));
         let held = handover.held();
 
-        // The edge refers to the components, so they come first.
-        let mut objects = declared.clone();
+        let flows = flows::of(platform, edge, observed);
+        let isolation = flows::isolation(platform, &flows, recorded, observed);
+
+        // No pod starts without its policies. The edge refers to the components, so it follows them.
+        let policies = isolation.iter().flat_map(|it| &it.policies);
+        let mut objects: Vec<_> = policies.chain(&declared).cloned().collect();
         objects.retain(|object| !held.contains_key(&object.name()));
         objects.extend(edge.into_iter().flat_map(DesiredEdge::objects));
         quota::add_missing_limits(&mut objects, observed);
@@ -121,24 +165,54 @@ impl Reconcile for AppPlatform {
         }
         let status = AppPlatformStatus {
             retiring: handover.status(&retiring),
+            flows,
+            effective,
             ..status::status(platform, &jobs, edge, observed, &pending, now)
         };
-        let readiness = status::readiness(&status.components);
-        let mut readiness = readiness.with_remark(&status::remark(&status, edge));
-        if readiness.reason() == Reason::Available {
-            readiness = readiness.with_remark(observed.cluster.remark());
+        let mut report = report(platform, (status, writes), edge, observed, now);
+        report.wake_at = report.wake_at.into_iter().chain(jobs.wake_at(now)).min();
+        match isolation {
+            Some(isolation) => isolation.report(report, now),
+            None => report,
         }
-        // The components wake the application themselves.
-        let edge = status.components.iter().find(|it| it.name == EDGE);
-        let edge = edge.and_then(|edge| next_while_starting(edge.reason, now));
-        let wakes = [edge, rollout::wake_at(observed, now), jobs.wake_at(now)];
-        let wake_at = wakes.into_iter().flatten().min();
-        let deadline = status::deadline(platform, &status.components, observed);
-        let report = Report::new(status, readiness, writes);
-        Report {
-            wake_at,
-            deadline: deadline.unwrap_or(report.deadline),
-            ..report
-        }
+    }
+}
+
+/// The objects of the components with all defaults, and the values that an Environment has given them.
+fn components(
+    platform: &ValidatedPlatform,
+    observed: &Observed,
+) -> (Vec<Object>, Vec<InheritedValue>) {
+    let mut objects = children::objects(platform);
+    cache::set_eviction_defaults(&mut objects, observed);
+    let inherited = defaults::inherit(&mut objects, observed);
+    (objects, inherited)
+}
+
+fn report(
+    platform: &ValidatedPlatform,
+    (status, writes): (AppPlatformStatus, Writes),
+    edge: Option<&DesiredEdge<'_>>,
+    observed: &Observed,
+    now: Timestamp,
+) -> Report<AppPlatformStatus> {
+    let readiness = status::readiness(&status.components);
+    let mut readiness = readiness.with_remark(&status::remark(&status, edge));
+    if readiness.reason() == Reason::Available {
+        readiness = readiness.with_remark(observed.cluster.remark());
+    }
+    // The components wake the application themselves.
+    let edge = status.components.iter().find(|it| it.name == EDGE);
+    let edge = edge.and_then(|edge| next_while_starting(edge.reason, now));
+    let wake_at = edge
+        .into_iter()
+        .chain(rollout::wake_at(observed, now))
+        .min();
+    let deadline = status::deadline(platform, &status.components, observed);
+    let report = Report::new(status, readiness, writes);
+    Report {
+        wake_at,
+        deadline: deadline.unwrap_or(report.deadline),
+        ..report
     }
 }

@@ -86,7 +86,7 @@ impl Reconcile for Restore {
             (Some(RestorePhase::Accepted), _) => follow(restore, observed),
             (Some(_), _) => Ok(restore.recorded.clone()),
         };
-        let (status, readiness) = match next {
+        let (mut status, readiness) = match next {
             Ok(status) => (status.clone(), readiness(restore, &status)),
             Err(cause) => (restore.recorded.clone(), cause.into()),
         };
@@ -94,6 +94,12 @@ impl Reconcile for Restore {
         let objects = origin.map_or_else(Vec::new, |origin| origin.objects(observed));
         // The server stays as it is until the Job has ended.
         let is_open = matches!(status.phase, None | Some(RestorePhase::Accepted));
+        status.flows = match Origin::of(restore, observed) {
+            _ if !is_open || restore.from.old_data.is_some() => Vec::new(),
+            Ok(origin) => origin.flows(),
+            // The Job may still run, although its Backup was deleted.
+            Err(_) => restore.recorded.flows.clone(),
+        };
         let keep = observed
             .children
             .iter()

@@ -1,16 +1,21 @@
 //! The store from which a Restore gets its data, and the server that reads it.
 
-use orlop_contract::postgres::{Search, Target, restore_key};
-use orlop_crds::{DatabaseTier, Reason, RootCause, database_tier::Store};
+use orlop_contract::{
+    HEALTH_PORT,
+    postgres::{Search, Target, restore_key},
+};
+use orlop_crds::{DatabaseTier, Flow, Reason, RootCause, database_tier::Store};
 
 use super::validate::ValidatedRestore;
 use crate::{
-    Object, Observed, PostgresSource,
+    Kind, Object, Observed, PostgresSource,
+    isolation::{Peer, Pods, flows::flow},
     kinds::database::{
-        Names,
+        Names, flows,
         keys::Keys,
         server::{Means, Server, is_same_store},
     },
+    kube::labels,
 };
 
 pub(super) struct Origin<'a> {
@@ -110,6 +115,20 @@ impl<'a> Origin<'a> {
             store: &self.store,
             database: self.database,
         }
+    }
+
+    /// The connections of the Restore's own server, and those of the Job that reads the store.
+    pub(super) fn flows(&self) -> Vec<Flow> {
+        let (identity, database) = (&self.restore.identity, &self.restore.database);
+        if !self.has_own_server {
+            let server = Pods::of(Kind::DatabaseTier, self.database).part(labels::BACKUP_ROLE);
+            return vec![flows::of_restore(database, &server)];
+        }
+        let server = &Pods::of(Kind::Restore, &identity.name);
+        let mut all = flows::to_store(server, &self.store, &identity.namespace);
+        all.push(flows::of_restore(database, server));
+        all.push(flow(Peer::Operator, server, [HEALTH_PORT]));
+        all
     }
 
     /// Name of the Secret with which the server admits clients.

@@ -5,6 +5,7 @@ pub(crate) mod bindings;
 mod build;
 mod checks;
 mod first_start;
+mod flows;
 mod job_checks;
 mod migration;
 mod observation;
@@ -17,7 +18,10 @@ mod verification;
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use orlop_crds::{AppService, AppServiceStatus, CommonStatus as _, Reason, release::ReleaseRecord};
+use orlop_crds::{
+    AppService, AppServiceStatus, CommonStatus as _, Reason, environment::Rules,
+    release::ReleaseRecord,
+};
 
 pub(crate) use bindings::of_uses as bindings_of;
 pub(crate) use build::{SERVICE_PORT, host, preview_name};
@@ -30,6 +34,7 @@ use self::{
 use crate::{
     Invalid, Kind, Object, ObjectName, Observed, Reconcile, Report, Settings, Sources, Writes,
     engine::{next_while_starting, soon},
+    kinds::environment,
     kube::quota,
     program::configuration,
     release::{
@@ -83,6 +88,10 @@ impl Reconcile for AppService {
             .or_else(|| mounter.refusal(Some(&service.revision), service.conflict(), observed))
     }
 
+    fn broken_rules(&self, _: &ValidatedService, rules: &Rules, _: &Observed) -> Vec<String> {
+        environment::broken_rules(&self.clone().into(), rules)
+    }
+
     /// Checks of the release, while one is in progress.
     fn sources(service: &ValidatedService, observed: &Observed) -> Sources {
         Sources {
@@ -133,7 +142,11 @@ impl Reconcile for AppService {
         };
 
         let view = View::new(service, &decision, observed, now);
-        let (status, readiness) = (view.status(), view.readiness(awaited.as_deref()));
+        let status = AppServiceStatus {
+            flows: flows::running(service, &decision.record, observed),
+            ..view.status()
+        };
+        let readiness = view.readiness(awaited.as_deref());
         let wakes = [
             decision.wake_at,
             next_while_starting(readiness.reason(), now),
@@ -186,6 +199,11 @@ fn templates(
         let template = match &service.configuration.note {
             Some(values) if is_declared => template.with_values(Some(values.clone())),
             _ => template,
+        };
+        let template = if is_declared {
+            template.with_flows(flows::declared(service))
+        } else {
+            template
         };
         let users = template.users.clone().with_refused(revision, observed);
         let template = template.with_users(users);

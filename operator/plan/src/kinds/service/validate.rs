@@ -162,7 +162,11 @@ pub(super) fn validate(
     let scale = template.scale.as_ref();
     let replicas = scale.map_or(template.replicas, |scale| Some(scale.max));
     let (component, part_of) = metadata::component(metadata);
-    program::check(extensions, &component, replicas.unwrap_or(1))?;
+    program::check(
+        (&template.program, extensions),
+        &component,
+        replicas.unwrap_or(1),
+    )?;
     let namespace = metadata.namespace.clone().unwrap_or_default();
     let release = spec.template.release.clone().unwrap_or_default();
     let annotations = metadata.annotations.as_ref();

@@ -1,11 +1,15 @@
-//! The binding of a broker or a cache that runs elsewhere. It is a copy of some keys of the user's Secret.
+//! The binding of a data service that runs elsewhere. It is a copy of some keys of the user's Secret.
 
 use std::collections::BTreeMap;
 
-use orlop_crds::{Reason, RootCause};
+use orlop_crds::{BindingReference, Flow, Reason, RootCause};
 
 use super::{Tier, credentials};
-use crate::{Kind, ObjectName, Observed, kube::diagnosis::Cause};
+use crate::{
+    Kind, ObjectName, Observed,
+    isolation::{Peer, flows::to_servers},
+    kube::diagnosis::Cause,
+};
 
 pub(crate) type Entries = BTreeMap<&'static str, String>;
 
@@ -43,4 +47,24 @@ pub(crate) fn entries(
             ..Cause { reason, message }.at(&tier.component, &secret)
         }
     })
+}
+
+/// The flows to the servers in the URLs of the stored binding. It stays while the user's Secret is
+/// incomplete, and so its clients go on. `default` is the port for a URL without one.
+pub(crate) fn flows(
+    from: &Peer,
+    tier: &Tier,
+    (keys, default): (&[&str], u16),
+    observed: &Observed,
+) -> Vec<Flow> {
+    let binding = observed.secret(&BindingReference::of(&tier.name).name);
+    let urls = keys
+        .iter()
+        .filter_map(|key| credentials::text(binding?, key));
+    let mut all: Vec<_> = urls
+        .flat_map(|url| to_servers(from, (&url, Some(default)), &tier.namespace))
+        .collect();
+    all.sort();
+    all.dedup();
+    all
 }

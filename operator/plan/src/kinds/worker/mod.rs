@@ -1,6 +1,7 @@
 //! WorkerPool: workers on one queue or topic. Their number follows the queue.
 
 mod build;
+mod flows;
 mod observation;
 mod pod;
 pub(crate) mod protocol;
@@ -23,6 +24,7 @@ use k8s_openapi::{
 use orlop_contract::HEALTH_PORT;
 use orlop_crds::{
     CommonStatus as _, WorkerPool, WorkerPoolStatus,
+    environment::Rules,
     release::{ReleaseRecord, ReleaseStrategy},
     worker_pool::{ScalingDecision, ScalingReason},
 };
@@ -42,6 +44,7 @@ use crate::{
     engine::{condition::whole_second, next_while_starting, present_reason, soon},
     kinds::{
         broker::{self, window},
+        environment,
         service::{self, bindings},
     },
     kube::quota::{self, QuotaHeadroom},
@@ -110,6 +113,10 @@ impl Reconcile for WorkerPool {
             .refusal(spec.as_ref(), Some(conflict), observed)
     }
 
+    fn broken_rules(&self, _: &ValidatedPool, rules: &Rules, _: &Observed) -> Vec<String> {
+        environment::broken_rules(&self.clone().into(), rules)
+    }
+
     fn sources(pool: &ValidatedPool, observed: &Observed) -> Sources {
         Sources {
             // Only Orlop's own runtime has statistics.
@@ -166,7 +173,8 @@ impl Reconcile for WorkerPool {
             observed,
             now,
         };
-        let (status, readiness) = (view.status(), view.readiness(recorded));
+        let (mut status, readiness) = (view.status(), view.readiness(recorded));
+        status.flows = flows::running(pool, declared.current(), record, observed);
         let reason = present_reason(readiness.as_ref(), recorded);
         let wakes = [
             decision.wake_at,
@@ -227,6 +235,11 @@ impl Declared {
             configuration,
             exclusive: ExclusiveClaims::new(&pool.mounter(), observed),
         }
+    }
+
+    /// The revision of the present spec. Without the queue, `revision` is that of an earlier one.
+    fn current(&self) -> Option<&Revision> {
+        self.queue.as_ref().and(self.revision.as_ref())
     }
 
     fn policy(&self, pool: &ValidatedPool, observed: &Observed) -> ReleasePolicy {
@@ -383,6 +396,12 @@ fn template(
     } else {
         let renewed = declared.configuration.renewed(revision);
         renewed.or_else(|| Template::running(&name, observed))
+    };
+    let template = match template {
+        Some(it) if declared.current() == Some(revision) => {
+            Some(it.with_flows(flows::declared(pool)))
+        }
+        other => other,
     };
     Ok(template.map(|template| match noted {
         Some(values) => template.with_values(Some(values)),

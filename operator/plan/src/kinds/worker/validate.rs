@@ -117,7 +117,11 @@ pub(super) fn validate(object: &WorkerPool, settings: &Settings) -> Result<Valid
         .map_err(|error| Invalid::new("spec", error.to_string()))?;
     let replicas = spec.scale.as_ref().map(|scale| scale.max);
     let replicas = replicas.or(spec.fixed_replicas()).unwrap_or(1);
-    program::check(&spec.extensions, &identity.component, replicas)?;
+    program::check(
+        (&spec.program, &spec.extensions),
+        &identity.component,
+        replicas,
+    )?;
     let annotations = object.metadata.annotations.as_ref();
     let command = annotations.and_then(|annotations| annotations.get(release::COMMAND));
     let scaling = object.status.as_ref().and_then(|it| it.scaling.as_ref());

@@ -28,6 +28,8 @@ impl Polls {
         let Sources {
             // A database with one node and without backups needs no answer of its agent.
             postgres: _,
+            // The simulated cluster has no NetworkPolicies.
+            denied_port: _,
             // All brokers of the simulator are RabbitMQ.
             kafka: _,
             // Its caches have shards, and its clients send no commands.

@@ -25,7 +25,7 @@ pub(super) const NODE_PASSWORD: &str = "node-password";
 /// Key of the password of the clients.
 pub(super) const PASSWORD: &str = "password";
 /// Label of the nodes, which the agent does not have.
-pub(super) const ROLE: Option<&str> = Some("node");
+pub(crate) const ROLE: Option<&str> = Some("node");
 
 const CONTROLLER_PORT: u16 = 9093;
 const REPLICATION_PORT: u16 = 9094;

@@ -14,7 +14,7 @@ use orlop_contract::{
 use orlop_crds::{BindingReference, BrokerTierStatus, Reason, RootCause, broker_tier::Replication};
 use serde_json::json;
 
-pub(crate) use self::binding::variables;
+pub(crate) use self::{binding::variables, build::ROLE as NODE_ROLE};
 use super::{
     auth_name,
     counts::Counts,

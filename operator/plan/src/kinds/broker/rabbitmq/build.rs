@@ -228,6 +228,7 @@ impl Builder<'_> {
         pod_labels.retain(|key, _| {
             ![labels::OWNER, labels::OWNER_KIND, labels::OWNER_NAME].contains(&key.as_str())
         });
+        pod_labels.insert(labels::TASK_OF.to_owned(), tier.name.clone());
         Job {
             metadata: tier.metadata(format!("{}-{}", nodes.set_name(index), task.name)),
             spec: Some(job::spec(template, 3, TASK_TIMEOUT)),

@@ -30,10 +30,12 @@ pub(super) fn validate(
     metadata: &ObjectMeta,
 ) -> Result<ValidatedJob, Invalid> {
     let field = format!("jobs[{}]", declared.name);
-    program::check(&declared.extensions, &declared.name, 1).map_err(|refused| {
-        let within = refused.field.trim_start_matches("spec.");
-        invalid(&format!("{field}.{within}"), &refused.message)
-    })?;
+    program::check((&declared.program, &declared.extensions), &declared.name, 1).map_err(
+        |refused| {
+            let within = refused.field.trim_start_matches("spec.");
+            invalid(&format!("{field}.{within}"), &refused.message)
+        },
+    )?;
     let revision = revision(declared).map_err(|error| invalid(&field, &error.to_string()))?;
     let annotations = metadata.annotations.as_ref();
     let request = annotations.and_then(|all| all.get(&JobRun::request_annotation(&declared.name)));
@@ -56,6 +58,7 @@ fn revision(declared: &JobComponent) -> Result<Revision, serde_json::Error> {
     if let Value::Object(fields) = &mut spec {
         for field in [
             "concurrencyPolicy",
+            "egress",
             "history",
             "startingDeadline",
             "suspend",

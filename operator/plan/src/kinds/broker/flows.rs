@@ -1,0 +1,68 @@
+//! The connections of a broker's pods, and those of its clients.
+
+use std::collections::BTreeSet;
+
+use orlop_contract::{
+    kafka::{AGENT_PORT, AGENT_ROLE, CLIENT_PORT},
+    queue::{AMQP_PORT, MANAGEMENT_PORT, PROMETHEUS_PORT},
+};
+use orlop_crds::{BindingReference, Flow};
+
+use super::validate::{Engine, ValidatedBroker};
+use crate::{
+    Kind, Observed,
+    isolation::{
+        Peer, Pods,
+        flows::{self, flow},
+    },
+    kinds::tier::{Tier, credentials, external},
+};
+
+pub(super) fn of(broker: &ValidatedBroker, observed: &Observed) -> Vec<Flow> {
+    let tier = &broker.tier;
+    let pods = &Pods::of(Kind::BrokerTier, &tier.name);
+    let agent = &pods.part(AGENT_ROLE);
+    match (&broker.engine, broker.nodes()) {
+        (Engine::RabbitMq(_), Some(_)) => vec![
+            flow(Peer::Clients, pods, [AMQP_PORT]),
+            flows::among(pods),
+            flow(&pods.part(Pods::TASKS), pods, None::<u16>),
+            flow(Peer::Operator, pods, [MANAGEMENT_PORT, PROMETHEUS_PORT]),
+            flow(Peer::Monitoring, pods, [PROMETHEUS_PORT]),
+        ],
+        (Engine::RabbitMq(_), None) => {
+            // The binding has the port, whose default depends on TLS.
+            let port = entry(tier, "port", observed).and_then(|it| it.parse().ok());
+            let urls = (&["uri"][..], port.unwrap_or(AMQP_PORT));
+            external::flows(&Peer::Clients, tier, urls, observed)
+        }
+        (Engine::Kafka(_), Some(_)) => vec![
+            flow(Peer::Clients, &pods.part(Pods::NODES), [CLIENT_PORT]),
+            flows::among(pods),
+            flow(Peer::Operator, agent, [AGENT_PORT]),
+        ],
+        (Engine::Kafka(_), None) => {
+            let mut all = vec![flow(Peer::Operator, agent, [AGENT_PORT])];
+            all.extend(to_kafka(&Peer::Clients, tier, observed));
+            all.extend(to_kafka(&agent.into(), tier, observed));
+            all
+        }
+    }
+}
+
+/// The first servers of a Kafka name the others, so their ports are open at all addresses.
+fn to_kafka(from: &Peer, tier: &Tier, observed: &Observed) -> BTreeSet<Flow> {
+    let url = entry(tier, "uri", observed).unwrap_or_default();
+    let servers = flows::servers(&url, None);
+    let others = servers.map(|(_, port)| flow(from.clone(), Peer::Anywhere, [port]));
+    others
+        .chain(flows::to_servers(from, (&url, None), &tier.namespace))
+        .collect()
+}
+
+fn entry(tier: &Tier, key: &str, observed: &Observed) -> Option<String> {
+    credentials::text(
+        observed.secret(&BindingReference::of(&tier.name).name)?,
+        key,
+    )
+}
