@@ -25,6 +25,7 @@ jobs:
         - complete
         - database
         - delivery
+        - environments
         - jobs
         - laptop
         - logs

@@ -24,7 +24,8 @@ const OF_SOAK: [Package; 4] = [
     ("skopeo", "/usr/bin/skopeo"),
 ];
 /// Packages of conda-forge. Debian has none of them, and each takes minutes to compile.
-const OF_TERRAFORM: [&str; 3] = [
+const OF_CONDA: [&str; 4] = [
+    "kustomize=5.8.1",
     "opentofu=1.11.5",
     "terraform-provider-helm=3.1.2",
     "terraform-provider-kubernetes=3.1.0",
@@ -39,7 +40,7 @@ pub(crate) fn prepare_test(progress: Progress) -> Result<()> {
     packages::ensure(&OF_TEST, progress)
 }
 
-/// `ORLOP_OPENTOFU` is a folder with `bin/tofu` and the providers in `plugins`. `ORLOP_ARGOCD` is the
+/// `ORLOP_OPENTOFU` is a folder with `bin/tofu`, `bin/kustomize`, and the providers in `plugins`. `ORLOP_ARGOCD` is the
 /// program of `e2e/delivery/argocd`, and `ORLOP_ARGOCD_SOURCE` the folder of Argo CD's module.
 pub(crate) fn prepare_soak(layout: &Layout, progress: Progress) -> Result<Variables> {
     let install = || {
@@ -83,5 +84,5 @@ fn opentofu(layout: &Layout, progress: Progress) -> Result<PathBuf> {
             plugins.join("registry.opentofu.org"),
         )?)
     };
-    conda::install(layout.source(), "opentofu", &OF_TERRAFORM, progress, rename)
+    conda::install(layout.source(), "opentofu", &OF_CONDA, progress, rename)
 }

@@ -122,7 +122,7 @@ const KEDA_ADAPTER: Program = Program {
     package: "github.com/kedacore/keda/v2/cmd/adapter",
     ..KEDA_OPERATOR
 };
-/// The application controller and the repo server of Argo CD, and its engine for scripts.
+/// The controllers and the repo server of Argo CD, and its engine for scripts.
 const ARGOCD: Program = Program {
     name: "argocd",
     module: "delivery/argocd",

@@ -65,6 +65,10 @@ pub(crate) const VERB: Verb = Verb {
                 "Argo CD, Terraform modules and the scripts for GitHub",
             ),
             (
+                "environments",
+                "Isolation during a release, a failover and a backup, and 200 namespaces",
+            ),
+            (
                 "jobs",
                 "Jobs with killed workers, broker restarts, alarms and an absent handler",
             ),
@@ -184,7 +188,7 @@ struct Soak {
 
 type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
 
-const SOAKS: [(&str, Kind); 21] = [
+const SOAKS: [(&str, Kind); 22] = [
     ("api", Kind::Api),
     ("brokers", Kind::Tests(&BROKERS)),
     ("cache", Kind::Cache),
@@ -193,6 +197,7 @@ const SOAKS: [(&str, Kind); 21] = [
     ("complete", Kind::Tests(&COMPLETE)),
     ("database", Kind::Tests(&DATABASE)),
     ("delivery", Kind::Tests(&DELIVERY)),
+    ("environments", Kind::Tests(&ENVIRONMENTS)),
     ("jobs", Kind::Tests(&JOBS)),
     ("laptop", Kind::Laptop),
     ("logs", Kind::Tests(&LOGS)),
@@ -266,6 +271,11 @@ const DATABASE: Soak = Soak {
 const DELIVERY: Soak = Soak {
     tests: &["stories::delivery::"],
     prepare: delivery::prepare_soak,
+    ..LIVE
+};
+
+const ENVIRONMENTS: Soak = Soak {
+    tests: &["alone::environments::"],
     ..LIVE
 };
 

@@ -7,6 +7,7 @@ import (
 	"os"
 
 	controller "github.com/argoproj/argo-cd/v3/cmd/argocd-application-controller/commands"
+	sets "github.com/argoproj/argo-cd/v3/cmd/argocd-applicationset-controller/commands"
 	reposerver "github.com/argoproj/argo-cd/v3/cmd/argocd-repo-server/commands"
 	"github.com/spf13/cobra"
 
@@ -17,6 +18,7 @@ func main() {
 	root := &cobra.Command{Use: "argocd", SilenceUsage: true}
 	root.AddCommand(
 		controller.NewCommand(),
+		sets.NewCommand(),
 		reposerver.NewCommand(),
 		withScripts("cases FOLDER", 1, func(engine scripts, words []string) (any, error) {
 			return lua.Check(words[0], engine)

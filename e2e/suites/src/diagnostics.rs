@@ -15,13 +15,14 @@ use tokio::time::timeout;
 use crate::{TestNamespace, objects, readiness};
 
 /// Kinds whose conditions are shown.
-const KINDS: [&str; 8] = [
+const KINDS: [&str; 9] = [
     "AppPlatform",
     "AppService",
     "Backup",
     "BrokerTier",
     "CacheTier",
     "DatabaseTier",
+    "EnvironmentNamespace",
     "Restore",
     "WorkerPool",
 ];

@@ -5,6 +5,7 @@ mod caches;
 mod causes;
 mod clusters;
 mod databases;
+mod environments;
 mod killed_operator;
 mod lost_zone;
 mod many_applications;

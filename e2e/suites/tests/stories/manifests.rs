@@ -46,11 +46,11 @@ async fn the_api_server_and_orlop_accept_and_reject_the_same_manifests() -> Resu
 
 /// Creates an object by a dry run with strict validation. A rejection is returned as its message.
 async fn create(namespace: &TestNamespace, case: &Case) -> Result<Result<(), String>> {
-    let path = format!(
-        "/apis/orlop.dev/v1alpha1/namespaces/{}/{}?dryRun=All&fieldValidation=Strict",
-        namespace.name(),
-        case.plural
-    );
+    let place = match case.plural {
+        "environments" => "environments".to_owned(),
+        plural => format!("namespaces/{}/{plural}", namespace.name()),
+    };
+    let path = format!("/apis/orlop.dev/v1alpha1/{place}?dryRun=All&fieldValidation=Strict");
     let request = http::Request::post(path)
         .header("content-type", "application/json")
         .body(serde_json::to_vec(&case.manifest)?)?;

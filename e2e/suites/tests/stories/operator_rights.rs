@@ -28,6 +28,8 @@ async fn the_operator_may_not_write_what_it_never_needs() -> Result<()> {
             "roleRef": {"apiGroup": group, "kind": "ClusterRole", "name": "orlop-operator"},
             "subjects": [{"kind": "ServiceAccount", "name": "default", "namespace": namespace.name()}],
         });
+        let labelled = json!({"metadata": {"labels": {"team": "crew"}}});
+        let restore = json!({"spec": {"database": "db"}});
         namespace.apply(&config("of-a-user")).await?;
         let own = namespace.name();
         for allowed in [config("new"), job(json!({}))] {
@@ -38,6 +40,8 @@ async fn the_operator_may_not_write_what_it_never_needs() -> Result<()> {
             (own, config("of-a-user"), "only objects that it has created"),
             (own, object("v1", "Secret", "token", token), "no tokens"),
             (own, object(&format!("{group}/v1"), "RoleBinding", "all", binding), "only Roles"),
+            (own, object("v1", "Namespace", own, labelled), "no label of a namespace"),
+            (own, object("orlop.dev/v1alpha1", "Restore", "back", restore), "backups and restores"),
             (own, job(json!({"hostNetwork": true})), "access to its node"),
             (own, job(json!({"volumes": [{"name": "a", "hostPath": {"path": "/a"}}]})), "access to its node"),
         ] {

@@ -11,7 +11,7 @@ use kube::{
     Api, ResourceExt as _,
     api::{ListParams, PostParams},
 };
-use orlop_suites::{OPERATOR_NAMESPACE, TestNamespace, WAIT_MAX, ZONE, documents, wait_for_reason};
+use orlop_suites::{OPERATOR_NAMESPACE, TestNamespace, WAIT_MAX, ZONE, wait_for_reason};
 use serde_json::{Value, json};
 
 /// Variable in which `cargo xtask soak clusters` names the condition.
@@ -46,8 +46,7 @@ impl Condition {
             "dual-stack" => manifest["spec"]["edge"]["dualStack"] = json!(true),
             "deny-all" => {
                 isolate(namespace).await?;
-                // The rules for a new pod need some time to reach all nodes.
-                manifest["spec"]["release"]["promote"] = json!({"after": "5s"});
+                manifest["spec"]["isolated"] = json!(true);
             }
             "private-registry" => manifest = log_in(namespace, &manifest).await?,
             "no-default-storage-class" => name_class(namespace, &mut manifest).await?,
@@ -107,7 +106,7 @@ async fn doctor_says(namespace: &TestNamespace, words: &str) -> Result<()> {
     Ok(())
 }
 
-/// Denies all traffic of the application and of the operator, and applies the documented policies.
+/// Denies all traffic of the application and of the operator, as the administrator of a shared cluster does.
 async fn isolate(namespace: &TestNamespace) -> Result<()> {
     let file = orlop_suites::repository("e2e/suites/fixtures/deny-all.yaml");
     for name in [OPERATOR_NAMESPACE, namespace.name()] {
@@ -120,20 +119,15 @@ async fn isolate(namespace: &TestNamespace) -> Result<()> {
         ];
         namespace.cluster.kubectl(&apply).await?;
     }
-    let policies = "integrations/network-policies/applications.yaml";
-    doctor_says(namespace, policies).await?;
-    for policy in documents(policies)? {
-        namespace.apply(&policy).await?;
-    }
-    // The tests connect to an exposed port and to a database, with addresses of the nodes' network.
+    doctor_says(namespace, "isolated: true").await?;
+    // The tests connect to a database, with addresses of the nodes' network.
     let host = namespace.cluster.address()?.to_string();
     let (network, _) = host.rsplit_once('.').context("the cluster has no IPv4")?;
     let rule = json!({
         "from": [{"ipBlock": {"cidr": format!("{network}.0/24")}}],
-        "ports": [{"port": 3000}, {"port": 5432}],
+        "ports": [{"port": 5432}],
     });
-    let components =
-        json!({"key": "app.kubernetes.io/name", "operator": "In", "values": ["ledger", "db"]});
+    let components = json!({"key": "app.kubernetes.io/name", "operator": "In", "values": ["db"]});
     let policy = json!({
         "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "tests"},
         "spec": {"podSelector": {"matchExpressions": [components]}, "ingress": [rule]},

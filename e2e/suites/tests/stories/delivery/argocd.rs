@@ -15,7 +15,7 @@ use orlop_suites::{
 };
 use serde_json::{Value, json};
 
-use self::instance::ArgoCd;
+pub(super) use self::instance::ArgoCd;
 use super::volume_claims;
 
 #[tokio::test]

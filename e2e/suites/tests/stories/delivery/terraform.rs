@@ -177,7 +177,7 @@ async fn ready(namespace: &TestNamespace, name: &str) -> Result<AppPlatform> {
 }
 
 /// OpenTofu in a copy of a folder of `terraform/examples`.
-struct Tofu<'a> {
+pub(super) struct Tofu<'a> {
     namespace: &'a TestNamespace,
     scratch: Scratch,
     folder: String,
@@ -200,7 +200,7 @@ impl<'a> Tofu<'a> {
     }
 
     /// An initialised example of an application.
-    async fn example(namespace: &'a TestNamespace, example: &str) -> Result<Self> {
+    pub(super) async fn example(namespace: &'a TestNamespace, example: &str) -> Result<Self> {
         let tofu = Self::new(namespace, example).await?;
         let variables =
             json!({"kubeconfig": namespace.cluster.kubeconfig(), "namespace": namespace.name()});
@@ -219,7 +219,7 @@ impl<'a> Tofu<'a> {
     }
 
     /// Applies the configuration, and checks that the next plan is empty.
-    async fn apply(&self) -> Result<()> {
+    pub(super) async fn apply(&self) -> Result<()> {
         self.run(&["apply", "-auto-approve"]).await?;
         let plan = self.run(&["plan", "-detailed-exitcode"]).await;
         plan.context("the second plan is not empty")

@@ -1,6 +1,6 @@
 //! Argo CD on this machine, for the namespace of one test.
 
-use std::{env, fs, os::unix::fs::PermissionsExt as _, path::Path};
+use std::{env, fs, net::SocketAddr, os::unix::fs::PermissionsExt as _, path::Path};
 
 use anyhow::{Context as _, Result, ensure};
 use kube::{
@@ -25,22 +25,25 @@ const SERVER: &str = "https://kubernetes.default.svc";
 
 /// Redis, the repo server and the application controller, with one Application that follows a local Git
 /// repository. The processes end when the value is dropped.
-pub(super) struct ArgoCd<'a> {
+pub(crate) struct ArgoCd<'a> {
     _processes: [Child; 3],
+    repo_server: SocketAddr,
     namespace: &'a TestNamespace,
     applications: Api<DynamicObject>,
     scratch: Scratch,
 }
 
 impl<'a> ArgoCd<'a> {
-    pub(super) async fn start(namespace: &'a TestNamespace) -> Result<Self> {
+    pub(crate) async fn start(namespace: &'a TestNamespace) -> Result<Self> {
         let scratch = Scratch::new(namespace.name())?;
         configure(namespace).await?;
         let git = scratch.path("git");
         fs::create_dir(&git)?;
         let application = application(namespace, &git);
+        let repo_server = free_address()?;
         let argo = Self {
-            _processes: spawn(namespace, &scratch)?,
+            _processes: spawn(namespace, &scratch, repo_server)?,
+            repo_server,
             namespace,
             applications: namespace.api_of(&application).await?.0,
             scratch,
@@ -84,6 +87,71 @@ impl<'a> ArgoCd<'a> {
             Ok(status)
         })
         .await
+    }
+
+    /// Commits an example, applies its ApplicationSet, and waits until the Application of each namespace is
+    /// synced and healthy.
+    pub(crate) async fn deliver_set(&self, example: &str, namespaces: &[&str]) -> Result<()> {
+        let (own, cluster) = (self.namespace.name(), &self.namespace.cluster);
+        let folder = self.scratch.path("git").join(example);
+        fs::create_dir_all(&folder)?;
+        let mut copy = self.scratch.command("cp");
+        copy.args(["--recursive", "--no-target-directory"])
+            .args([repository(example), folder]);
+        cluster.run(copy, "cp", WAIT_MAX).await?;
+        self.git(&["add", "."]).await?;
+        self.git(&["commit", "--message=Add the example"]).await?;
+
+        let watched =
+            json!({"stringData": {"namespaces": format!("{own},{}", namespaces.join(","))}});
+        let allowed = json!({"spec": {"destinations": [{"server": SERVER, "namespace": "*"}]}});
+        for (object, patch) in [("secret/cluster", watched), ("appproject/default", allowed)] {
+            let patch = patch.to_string();
+            cluster
+                .kubectl(&["patch", object, "-n", own, "--type=merge", "-p", &patch])
+                .await?;
+        }
+        let mut controller = self.scratch.command(prepared("ORLOP_ARGOCD")?);
+        controller
+            .args([
+                "argocd-applicationset-controller",
+                "--loglevel=warn",
+                "--logformat=text",
+            ])
+            .args([
+                "--repo-server-plaintext",
+                "--metrics-addr=0",
+                "--probe-addr=0",
+                "--namespace",
+                own,
+            ])
+            .arg(format!("--webhook-addr={}", free_address()?))
+            .arg(format!("--argocd-repo-server={}", self.repo_server))
+            .env("KUBECONFIG", cluster.kubeconfig());
+        let _controller = controller.spawn()?;
+
+        let mut set = document(&format!("{example}/applicationset.yaml"))?;
+        let url = json!(format!("file://{}", self.scratch.path("git").display()));
+        set["spec"]["generators"][0]["git"]["repoURL"] = url.clone();
+        set["spec"]["template"]["spec"]["source"]["repoURL"] = url;
+        self.namespace.apply(&set).await?;
+        for name in namespaces {
+            eventually(
+                WAIT_MAX,
+                format!("{name} is synced and healthy"),
+                async || {
+                    let status = self.applications.get(name).await?.data["status"].take();
+                    ensure!(
+                        status["sync"]["status"] == "Synced"
+                            && status["health"]["status"] == "Healthy",
+                        "{status}"
+                    );
+                    Ok(())
+                },
+            )
+            .await?;
+        }
+        Ok(())
     }
 
     /// Checks that further comparisons find no difference, and that Argo CD owns only the declared object.
@@ -207,7 +275,7 @@ impl<'a> ArgoCd<'a> {
 /// Installs the definitions of Argo CD, which stay, and its settings in the namespace.
 async fn configure(namespace: &TestNamespace) -> Result<()> {
     let definitions = prepared(SOURCE)?.join("manifests/crds");
-    for kind in ["application", "appproject"] {
+    for kind in ["application", "applicationset", "appproject"] {
         let file = definitions.join(format!("{kind}-crd.yaml"));
         let file = file.to_str().context("the path is not text")?;
         let cluster = &namespace.cluster;
@@ -272,8 +340,12 @@ fn application(namespace: &TestNamespace, git: &Path) -> Value {
 }
 
 /// The warnings of the programs are part of the test's log.
-fn spawn(namespace: &TestNamespace, scratch: &Scratch) -> Result<[Child; 3]> {
-    let (redis, repo_server) = (free_address()?, free_address()?);
+fn spawn(
+    namespace: &TestNamespace,
+    scratch: &Scratch,
+    repo_server: SocketAddr,
+) -> Result<[Child; 3]> {
+    let redis = free_address()?;
     let mut cache = scratch.command("redis-server");
     cache.args([
         "--bind",
@@ -310,7 +382,13 @@ fn spawn(namespace: &TestNamespace, scratch: &Scratch) -> Result<[Child; 3]> {
     repos
         .env(
             "PATH",
-            format!("{}:{}", scratch.path("").display(), env::var("PATH")?),
+            // The second folder has kustomize.
+            format!(
+                "{}:{}/bin:{}",
+                scratch.path("").display(),
+                prepared("ORLOP_OPENTOFU")?.display(),
+                env::var("PATH")?
+            ),
         )
         .args([
             "--disable-tls",
