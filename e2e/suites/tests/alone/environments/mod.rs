@@ -36,6 +36,8 @@ async fn one_manifest_runs_in_two_environments_with_only_its_flows_and_their_rul
         in_environment("production", production(), async |production| {
             let site = fixture("front-and-back")?;
             let mut of_dev = site.clone();
+            // The edges admit everybody, but their addresses are private, so `front` must not reach them.
+            of_dev["spec"]["services"][0]["egress"] = json!([{"network": "Internet"}]);
             of_dev["spec"]["services"][1]["egress"] =
                 json!([{"application": "site", "namespace": production.name()}]);
             try_join(
