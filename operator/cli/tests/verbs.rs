@@ -51,7 +51,16 @@ fn examples() -> Vec<PathBuf> {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../examples");
     let mut examples: Vec<_> = fs::read_dir(folder)
         .unwrap()
-        .map(|entry| entry.unwrap().path().join("app.yaml"))
+        .map(|entry| entry.unwrap().path())
+        // An example with overlays for kustomize has its application in `base`.
+        .map(|it| {
+            if it.join("base").is_dir() {
+                it.join("base")
+            } else {
+                it
+            }
+        })
+        .map(|it| it.join("app.yaml"))
         .collect();
     examples.sort();
     assert!(!examples.is_empty());
