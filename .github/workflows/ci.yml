@@ -28,6 +28,10 @@ jobs:
       with:
         go-version-file: e2e/cluster/go.mod
         cache-dependency-path: e2e/**/go.sum
+    # It installs MongoDB.
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
     # The checkout belongs to the user of the runner.
     - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
     - run: rustup component add clippy rustfmt

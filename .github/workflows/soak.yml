@@ -25,6 +25,7 @@ jobs:
         - complete
         - database
         - delivery
+        - documents
         - environments
         - jobs
         - laptop
@@ -56,7 +57,7 @@ jobs:
       with:
         go-version-file: e2e/cluster/go.mod
         cache-dependency-path: e2e/**/go.sum
-    # `database`, `delivery` and `logs` install SeaweedFS, OpenTofu and OpenSearch with micromamba.
+    # It installs MongoDB, and for `database`, `delivery` and `logs` SeaweedFS, OpenTofu and OpenSearch.
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none

@@ -10,8 +10,10 @@ images:
   operator: orlop.dev/orlop-operator:0.2.0
   # -- Image of the nginx in front of applications with routes.
   edge: orlop.dev/orlop-edge:0.2.0
-  # -- Image of DatabaseTiers that declare no image.
+  # -- Image of PostgreSQL, for DatabaseTiers that declare no image.
   postgres: orlop.dev/orlop-postgres:0.2.0
+  # -- Image of MongoDB 8.0, for DatabaseTiers that declare no image.
+  mongodb: docker.io/library/mongo:8.0.26
   # -- Image of RabbitMQ, for BrokerTiers that declare no image.
   rabbitmq: orlop.dev/orlop-rabbitmq:0.2.0
   # -- Image of CacheTiers that declare no image.

@@ -126,24 +126,27 @@ impl AppServiceSpec {
     }
 }
 
-/// Object that a service connects to: exactly one of `service`, `database`, `cache`, `broker` and
+/// Object that a service connects to: exactly one of `service`, `database`, `mongodb`, `cache`, `broker` and
 /// `kafka`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = [{
-    "rule": "[has(self.service), has(self.database), has(self.cache), has(self.broker), has(self.kafka)].filter(x, x).size() == 1",
-    "message": "exactly one of `service`, `database`, `cache`, `broker`, `kafka` must be set"
+    "rule": "[has(self.service), has(self.database), has(self.mongodb), has(self.cache), has(self.broker), has(self.kafka)].filter(x, x).size() == 1",
+    "message": "exactly one of `service`, `database`, `mongodb`, `cache`, `broker`, `kafka` must be set"
 }]))]
 pub struct Use {
     /// Name in the environment variables: `api` sets `API_URL`.
     #[schemars(length(min = 1, max = 20), regex(pattern = rules::LABEL))]
     pub name: String,
-    /// AppService. Exactly one of `service`, `database`, `cache`, `broker` and `kafka` must be set.
+    /// AppService. Exactly one of `service`, `database`, `mongodb`, `cache`, `broker` and `kafka` must be set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service: Option<ObjectReference>,
-    /// DatabaseTier.
+    /// DatabaseTier with PostgreSQL.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub database: Option<ObjectReference>,
+    /// DatabaseTier with MongoDB.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mongodb: Option<ObjectReference>,
     /// CacheTier.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cache: Option<ObjectReference>,
@@ -167,6 +170,7 @@ impl Use {
             name: _,
             service,
             database,
+            mongodb,
             cache,
             broker,
             kafka,
@@ -174,10 +178,16 @@ impl Use {
         } = self;
         let service = service.as_ref().map(|it| UseTarget::Service(&it.name));
         let database = database.as_ref().map(|it| UseTarget::Database(&it.name));
+        let mongodb = mongodb.as_ref().map(|it| UseTarget::MongoDb(&it.name));
         let cache = cache.as_ref().map(|it| UseTarget::Cache(&it.name));
         let broker = broker.as_ref().map(|it| UseTarget::Broker(&it.name));
         let kafka = kafka.as_ref().map(|it| UseTarget::Kafka(&it.name));
-        service.or(database).or(cache).or(broker).or(kafka)
+        service
+            .or(database)
+            .or(mongodb)
+            .or(cache)
+            .or(broker)
+            .or(kafka)
     }
 }
 
@@ -185,7 +195,9 @@ impl Use {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UseTarget<'a> {
     Service(&'a str),
+    /// A database with PostgreSQL.
     Database(&'a str),
+    MongoDb(&'a str),
     Cache(&'a str),
     /// A broker with RabbitMQ.
     Broker(&'a str),

@@ -1,6 +1,7 @@
 //! DatabaseTier: a database that Orlop runs, or an existing one.
 
 mod backups;
+mod mongodb;
 
 use std::collections::BTreeMap;
 
@@ -8,7 +9,10 @@ use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub use self::backups::{Backups, BackupsStatus, RestoreDrill, S3Store, Store, VolumeStore};
+pub use self::{
+    backups::{Backups, BackupsStatus, RestoreDrill, S3Store, Store, VolumeStore},
+    mongodb::MongoDb,
+};
 use crate::{
     Quantity,
     pod::{PodOptions, Resources},
@@ -16,7 +20,7 @@ use crate::{
     tier::{BindingReference, DeletionPolicy},
 };
 
-/// Desired state of the database: exactly one of `postgres` and `external`.
+/// Desired state of the database: exactly one of `postgres`, `mongodb` and `external`.
 #[derive(CustomResource, Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[kube(
     group = "orlop.dev",
@@ -27,7 +31,7 @@ use crate::{
     status = "DatabaseTierStatus",
     category = "orlop",
     derive = "PartialEq",
-    doc = "PostgreSQL database that Orlop runs, or an existing database.",
+    doc = "PostgreSQL or MongoDB that Orlop runs, or an existing database.",
     validation = kube::core::Rule::new(rules::SHORT_NAME).message(rules::SHORT_NAME_MESSAGE),
     printcolumn(name = "Nodes", type_ = "string", json_path = ".status.summary"),
     printcolumn(name = "Endpoint", type_ = "string", json_path = ".status.endpoint")
@@ -35,8 +39,8 @@ use crate::{
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = [
     {
-        "rule": "[has(self.postgres), has(self.external)].filter(x, x).size() == 1",
-        "message": "exactly one of `postgres`, `external` must be set"
+        "rule": "[has(self.postgres), has(self.mongodb), has(self.external)].filter(x, x).size() == 1",
+        "message": "exactly one of `postgres`, `mongodb`, `external` must be set"
     },
     {
         "rule": "!(has(self.external) && has(self.deletion))",
@@ -47,20 +51,28 @@ use crate::{
         "message": "`backup` must not be set with `external`, because Orlop does not run that database"
     },
     {
-        "rule": "has(self.postgres) == has(oldSelf.postgres)",
-        "message": "`postgres` and `external` cannot be replaced by each other, because the data would not move; create another database"
+        "rule": "!(has(self.mongodb) && has(self.backup))",
+        "message": "`backup` must not be set with `mongodb`, because Orlop makes backups only of PostgreSQL"
+    },
+    {
+        "rule": "has(self.postgres) == has(oldSelf.postgres) && has(self.mongodb) == has(oldSelf.mongodb)",
+        "message": "`postgres`, `mongodb` and `external` cannot be replaced by each other, because the data would not move; create another database"
     }
 ]))]
 pub struct DatabaseTierSpec {
-    /// PostgreSQL that Orlop runs. Exactly one of `postgres` and `external` must be set.
+    /// PostgreSQL that Orlop runs. Exactly one of `postgres`, `mongodb` and `external` must be set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub postgres: Option<Postgres>,
+
+    /// MongoDB that Orlop runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mongodb: Option<MongoDb>,
 
     /// Existing database that Orlop does not run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external: Option<ExternalDatabase>,
 
-    /// Backups, which a Restore needs. Not allowed with `external`. Default: none.
+    /// Backups, which a Restore needs. Only allowed with `postgres`. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<Backups>,
 
@@ -77,6 +89,21 @@ impl DatabaseTierSpec {
     #[must_use]
     pub fn deletion(&self) -> DeletionPolicy {
         self.deletion.unwrap_or_default()
+    }
+
+    /// Whether it is a MongoDB, also an external one.
+    #[must_use]
+    pub fn is_mongodb(&self) -> bool {
+        let external = self.external.as_ref().and_then(|it| it.engine);
+        self.mongodb.is_some() || external == Some(ExternalEngine::MongoDb)
+    }
+
+    /// Declared number of copies beside the primary. `None` for an external database.
+    #[must_use]
+    pub fn standbys(&self) -> Option<i32> {
+        let of_postgres = |it: &Postgres| it.standbys.unwrap_or(Postgres::DEFAULT_STANDBYS);
+        let of_mongodb = self.mongodb.as_ref().map(|it| it.members() - 1);
+        self.postgres.as_ref().map(of_postgres).or(of_mongodb)
     }
 }
 
@@ -195,8 +222,23 @@ impl PostgresVersion {
 pub struct ExternalDatabase {
     /// Name of a Secret in the same namespace with the keys `type`, `host`, `port`, `database`,
     /// `username`, `password` and `uri`, and optionally `read-uri` with the address of its standbys.
+    /// A MongoDB needs only `uri`.
     #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
     pub secret_name: String,
+
+    /// Sort of the database, from which the variables of its clients follow. Default: `PostgreSQL`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub engine: Option<ExternalEngine>,
+}
+
+/// Sort of an external database.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub enum ExternalEngine {
+    #[serde(rename = "PostgreSQL")]
+    Postgres,
+    #[serde(rename = "MongoDB")]
+    MongoDb,
 }
 
 crate::status! {
@@ -291,8 +333,9 @@ pub struct OldData {
 pub struct EffectiveDatabase {
     /// Container image of the database.
     pub image: String,
-    /// Major version of PostgreSQL.
-    pub version: PostgresVersion,
+    /// Major version of PostgreSQL. Absent for MongoDB.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<PostgresVersion>,
     /// Size of the volume.
     pub storage: Quantity,
     /// Storage class of the volumes, if the spec names one.

@@ -332,7 +332,7 @@ fn any_component(application: &str, variable: &str, condition: &str, lists: &[&s
         .map(|list| {
             // An external database has only a binding, and no Services or StatefulSets.
             let own = match *list {
-                "databases" => format!("has({variable}.postgres) && "),
+                "databases" => format!("!has({variable}.external) && "),
                 _ => String::new(),
             };
             format!("has({application}.{list}) && {application}.{list}.exists({variable}, {own}{condition})")

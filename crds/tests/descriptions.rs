@@ -11,7 +11,7 @@ use orlop_crds::{
     app_platform::{ConcurrencyPolicy, JobComponent},
     broker_tier::{DeadLetter, Kafka, RabbitMq, Retry, Topic},
     cache_tier::Valkey,
-    database_tier::{Backups, Pooler, Postgres, PostgresVersion, RestoreDrill, S3Store},
+    database_tier::{Backups, MongoDb, Pooler, Postgres, PostgresVersion, RestoreDrill, S3Store},
     edge::{Edge, Route},
     job::{JobCheck, Migrate},
     pod::{CpuScale, ServiceTemplate},
@@ -141,6 +141,10 @@ fn descriptions_of_a_database_name_the_defaults_of_the_code() {
     database("storage", &Postgres::DEFAULT_STORAGE);
     database("standbys", &Postgres::DEFAULT_STANDBYS);
     database("pooler.connections", &Pooler::DEFAULT_CONNECTIONS);
+
+    let mongodb = default_below(&texts, "DatabaseTier.spec.mongodb");
+    mongodb("members", &MongoDb::DEFAULT_MEMBERS);
+    mongodb("storage", &MongoDb::DEFAULT_STORAGE);
 
     let backup = default_below(&texts, "DatabaseTier.spec.backup");
     backup("schedule", &Backups::DEFAULT_SCHEDULE);

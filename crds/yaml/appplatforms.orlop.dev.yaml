@@ -2449,6 +2449,11 @@ spec:
                     external:
                       description: See `databasetiers.spec.external`.
                       properties:
+                        engine:
+                          enum:
+                          - PostgreSQL
+                          - MongoDB
+                          type: string
                         secretName:
                           maxLength: 253
                           minLength: 1
@@ -2475,6 +2480,72 @@ spec:
                       x-kubernetes-list-map-keys:
                       - name
                       x-kubernetes-list-type: map
+                    mongodb:
+                      description: See `databasetiers.spec.mongodb`.
+                      properties:
+                        image:
+                          maxLength: 512
+                          minLength: 1
+                          pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
+                          type: string
+                        members:
+                          format: int32
+                          maximum: 5.0
+                          minimum: 1.0
+                          type: integer
+                          x-kubernetes-validations:
+                          - message: must be 1, 3 or 5, because a write needs a majority of the members
+                            rule: self % 2 == 1
+                        resources:
+                          properties:
+                            limits:
+                              properties:
+                                cpu:
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                                  x-kubernetes-int-or-string: true
+                                memory:
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                                  x-kubernetes-int-or-string: true
+                              type: object
+                            requests:
+                              properties:
+                                cpu:
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                                  x-kubernetes-int-or-string: true
+                                memory:
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                                  x-kubernetes-int-or-string: true
+                              type: object
+                          type: object
+                          x-kubernetes-validations:
+                          - message: "`requests.cpu` must be less than or equal to `limits.cpu`"
+                            rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
+                          - message: "`requests.memory` must be less than or equal to `limits.memory`"
+                            rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                        storage:
+                          maxLength: 20
+                          minimum: 0.0
+                          pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                          x-kubernetes-int-or-string: true
+                          x-kubernetes-validations:
+                          - message: must be at least 2Gi and at most 64Ti
+                            rule: >-
+                              quantity(string(self)).compareTo(quantity('2Gi')) >= 0 &&
+                              quantity(string(self)).compareTo(quantity('64Ti')) <= 0
+                        storageClassName:
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
+                      type: object
                     name:
                       description: |-
                         Name of the component, unique in the application. Its DatabaseTier has the name
@@ -2669,14 +2740,18 @@ spec:
                   - name
                   type: object
                   x-kubernetes-validations:
-                  - message: exactly one of `postgres`, `external` must be set
-                    rule: "[has(self.postgres), has(self.external)].filter(x, x).size() == 1"
+                  - message: exactly one of `postgres`, `mongodb`, `external` must be set
+                    rule: "[has(self.postgres), has(self.mongodb), has(self.external)].filter(x, x).size() == 1"
                   - message: "`deletion` must not be set with `external`, because Orlop does not delete an existing database"
                     rule: "!(has(self.external) && has(self.deletion))"
                   - message: "`backup` must not be set with `external`, because Orlop does not run that database"
                     rule: "!(has(self.external) && has(self.backup))"
-                  - message: "`postgres` and `external` cannot be replaced by each other, because the data would not move; create another database"
-                    rule: has(self.postgres) == has(oldSelf.postgres)
+                  - message: "`backup` must not be set with `mongodb`, because Orlop makes backups only of PostgreSQL"
+                    rule: "!(has(self.mongodb) && has(self.backup))"
+                  - message: "`postgres`, `mongodb` and `external` cannot be replaced by each other, because the data would not move; create another database"
+                    rule: >-
+                      has(self.postgres) == has(oldSelf.postgres) && has(self.mongodb) ==
+                      has(oldSelf.mongodb)
                 maxItems: 8
                 type: array
                 x-kubernetes-list-map-keys:
@@ -7748,13 +7823,13 @@ spec:
               rule: "!has(self.workers) || self.workers.all(w, !has(w.uses) || w.uses.all(u, (has(self.databases) && self.databases.exists(t, t.name == u.name)) || (has(self.caches) && self.caches.exists(t, t.name == u.name)) || (has(self.brokers) && self.brokers.exists(t, t.name == u.name)) || (has(self.apis) && self.apis.exists(t, t.name == u.name)) || (has(self.services) && self.services.exists(t, t.name == u.name))))"
             - message: "`name` must not be the name of another service with `-preview` after it: a new revision of that service answers under this name before it is promoted"
               optionalOldSelf: true
-              rule: "!(has(self.apis) && self.apis.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(self.release) && (has(self.release.promote) || has(self.release.preview))) && (has(self.databases) && self.databases.exists(t, has(t.postgres) && t.name == s.name + '-preview') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-preview') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-preview') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-preview') || has(self.services) && self.services.exists(t, t.name == s.name + '-preview'))) || has(self.services) && self.services.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(self.release) && (has(self.release.promote) || has(self.release.preview))) && (has(self.databases) && self.databases.exists(t, has(t.postgres) && t.name == s.name + '-preview') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-preview') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-preview') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-preview') || has(self.services) && self.services.exists(t, t.name == s.name + '-preview')))) || oldSelf.hasValue()"
+              rule: "!(has(self.apis) && self.apis.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(self.release) && (has(self.release.promote) || has(self.release.preview))) && (has(self.databases) && self.databases.exists(t, !has(t.external) && t.name == s.name + '-preview') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-preview') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-preview') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-preview') || has(self.services) && self.services.exists(t, t.name == s.name + '-preview'))) || has(self.services) && self.services.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(self.release) && (has(self.release.promote) || has(self.release.preview))) && (has(self.databases) && self.databases.exists(t, !has(t.external) && t.name == s.name + '-preview') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-preview') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-preview') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-preview') || has(self.services) && self.services.exists(t, t.name == s.name + '-preview')))) || oldSelf.hasValue()"
             - message: "`name` must not be the name of another service with `-preview` after it: a new revision of that service answers under this name before it is promoted"
-              rule: "!(has(self.apis) && self.apis.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(self.release) && (has(self.release.promote) || has(self.release.preview))) && (has(self.databases) && self.databases.exists(t, has(t.postgres) && t.name == s.name + '-preview') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-preview') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-preview') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-preview') || has(self.services) && self.services.exists(t, t.name == s.name + '-preview'))) || has(self.services) && self.services.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(self.release) && (has(self.release.promote) || has(self.release.preview))) && (has(self.databases) && self.databases.exists(t, has(t.postgres) && t.name == s.name + '-preview') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-preview') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-preview') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-preview') || has(self.services) && self.services.exists(t, t.name == s.name + '-preview')))) || (has(oldSelf.apis) && oldSelf.apis.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(oldSelf.release) && (has(oldSelf.release.promote) || has(oldSelf.release.preview))) && (has(oldSelf.databases) && oldSelf.databases.exists(t, has(t.postgres) && t.name == s.name + '-preview') || has(oldSelf.caches) && oldSelf.caches.exists(t, t.name == s.name + '-preview') || has(oldSelf.brokers) && oldSelf.brokers.exists(t, t.name == s.name + '-preview') || has(oldSelf.apis) && oldSelf.apis.exists(t, t.name == s.name + '-preview') || has(oldSelf.services) && oldSelf.services.exists(t, t.name == s.name + '-preview'))) || has(oldSelf.services) && oldSelf.services.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(oldSelf.release) && (has(oldSelf.release.promote) || has(oldSelf.release.preview))) && (has(oldSelf.databases) && oldSelf.databases.exists(t, has(t.postgres) && t.name == s.name + '-preview') || has(oldSelf.caches) && oldSelf.caches.exists(t, t.name == s.name + '-preview') || has(oldSelf.brokers) && oldSelf.brokers.exists(t, t.name == s.name + '-preview') || has(oldSelf.apis) && oldSelf.apis.exists(t, t.name == s.name + '-preview') || has(oldSelf.services) && oldSelf.services.exists(t, t.name == s.name + '-preview'))))"
+              rule: "!(has(self.apis) && self.apis.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(self.release) && (has(self.release.promote) || has(self.release.preview))) && (has(self.databases) && self.databases.exists(t, !has(t.external) && t.name == s.name + '-preview') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-preview') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-preview') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-preview') || has(self.services) && self.services.exists(t, t.name == s.name + '-preview'))) || has(self.services) && self.services.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(self.release) && (has(self.release.promote) || has(self.release.preview))) && (has(self.databases) && self.databases.exists(t, !has(t.external) && t.name == s.name + '-preview') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-preview') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-preview') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-preview') || has(self.services) && self.services.exists(t, t.name == s.name + '-preview')))) || (has(oldSelf.apis) && oldSelf.apis.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(oldSelf.release) && (has(oldSelf.release.promote) || has(oldSelf.release.preview))) && (has(oldSelf.databases) && oldSelf.databases.exists(t, !has(t.external) && t.name == s.name + '-preview') || has(oldSelf.caches) && oldSelf.caches.exists(t, t.name == s.name + '-preview') || has(oldSelf.brokers) && oldSelf.brokers.exists(t, t.name == s.name + '-preview') || has(oldSelf.apis) && oldSelf.apis.exists(t, t.name == s.name + '-preview') || has(oldSelf.services) && oldSelf.services.exists(t, t.name == s.name + '-preview'))) || has(oldSelf.services) && oldSelf.services.exists(s, (has(s.release) && (has(s.release.promote) || has(s.release.preview) || has(s.release.checks)) || has(oldSelf.release) && (has(oldSelf.release.promote) || has(oldSelf.release.preview))) && (has(oldSelf.databases) && oldSelf.databases.exists(t, !has(t.external) && t.name == s.name + '-preview') || has(oldSelf.caches) && oldSelf.caches.exists(t, t.name == s.name + '-preview') || has(oldSelf.brokers) && oldSelf.brokers.exists(t, t.name == s.name + '-preview') || has(oldSelf.apis) && oldSelf.apis.exists(t, t.name == s.name + '-preview') || has(oldSelf.services) && oldSelf.services.exists(t, t.name == s.name + '-preview'))))"
             - message: "`name` must not be the name of a database, a cache or a broker with `-nodes` after it: the nodes of that component answer under this name"
-              rule: "!(has(self.databases) && self.databases.exists(s, has(s.postgres) && (has(self.databases) && self.databases.exists(t, has(t.postgres) && t.name == s.name + '-nodes') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-nodes') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-nodes') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-nodes') || has(self.services) && self.services.exists(t, t.name == s.name + '-nodes'))) || has(self.caches) && self.caches.exists(s, (has(self.databases) && self.databases.exists(t, has(t.postgres) && t.name == s.name + '-nodes') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-nodes') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-nodes') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-nodes') || has(self.services) && self.services.exists(t, t.name == s.name + '-nodes'))) || has(self.brokers) && self.brokers.exists(s, (has(self.databases) && self.databases.exists(t, has(t.postgres) && t.name == s.name + '-nodes') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-nodes') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-nodes') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-nodes') || has(self.services) && self.services.exists(t, t.name == s.name + '-nodes'))))"
+              rule: "!(has(self.databases) && self.databases.exists(s, !has(s.external) && (has(self.databases) && self.databases.exists(t, !has(t.external) && t.name == s.name + '-nodes') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-nodes') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-nodes') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-nodes') || has(self.services) && self.services.exists(t, t.name == s.name + '-nodes'))) || has(self.caches) && self.caches.exists(s, (has(self.databases) && self.databases.exists(t, !has(t.external) && t.name == s.name + '-nodes') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-nodes') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-nodes') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-nodes') || has(self.services) && self.services.exists(t, t.name == s.name + '-nodes'))) || has(self.brokers) && self.brokers.exists(s, (has(self.databases) && self.databases.exists(t, !has(t.external) && t.name == s.name + '-nodes') || has(self.caches) && self.caches.exists(t, t.name == s.name + '-nodes') || has(self.brokers) && self.brokers.exists(t, t.name == s.name + '-nodes') || has(self.apis) && self.apis.exists(t, t.name == s.name + '-nodes') || has(self.services) && self.services.exists(t, t.name == s.name + '-nodes'))))"
             - message: "`name` of a database or a broker must not be the name of a cache with two numbers after it, such as `cache-0-1`: the nodes of the cache have such names"
-              rule: "!(has(self.caches) && self.caches.exists(s, (has(self.databases) && self.databases.exists(t, has(t.postgres) && t.name.startsWith(s.name + '-') && t.name.substring(s.name.size()).matches('^-[0-9]+-[0-9]+$')) || has(self.brokers) && self.brokers.exists(t, t.name.startsWith(s.name + '-') && t.name.substring(s.name.size()).matches('^-[0-9]+-[0-9]+$')))))"
+              rule: "!(has(self.caches) && self.caches.exists(s, (has(self.databases) && self.databases.exists(t, !has(t.external) && t.name.startsWith(s.name + '-') && t.name.substring(s.name.size()).matches('^-[0-9]+-[0-9]+$')) || has(self.brokers) && self.brokers.exists(t, t.name.startsWith(s.name + '-') && t.name.substring(s.name.size()).matches('^-[0-9]+-[0-9]+$')))))"
           status:
             default:
               observedGeneration: -1

@@ -103,6 +103,7 @@ images:
   - {group: orlop.dev, kind: AppPlatform, path: spec/brokers/rabbitmq/image}
   - {group: orlop.dev, kind: AppPlatform, path: spec/caches/proxy/image}
   - {group: orlop.dev, kind: AppPlatform, path: spec/caches/valkey/image}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/databases/mongodb/image}
   - {group: orlop.dev, kind: AppPlatform, path: spec/databases/postgres/image}
   - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/image}
   - {group: orlop.dev, kind: AppPlatform, path: spec/jobs/initContainers/image}
@@ -124,6 +125,7 @@ images:
   - {group: orlop.dev, kind: BrokerTier, path: spec/rabbitmq/image}
   - {group: orlop.dev, kind: CacheTier, path: spec/proxy/image}
   - {group: orlop.dev, kind: CacheTier, path: spec/valkey/image}
+  - {group: orlop.dev, kind: DatabaseTier, path: spec/mongodb/image}
   - {group: orlop.dev, kind: DatabaseTier, path: spec/postgres/image}
   - {group: orlop.dev, kind: WorkerPool, path: spec/image}
   - {group: orlop.dev, kind: WorkerPool, path: spec/initContainers/image}

@@ -65,6 +65,10 @@ pub(crate) const VERB: Verb = Verb {
                 "Argo CD, Terraform modules and the scripts for GitHub",
             ),
             (
+                "documents",
+                "MongoDB with twenty kills, a cut zone, other sizes and lost volumes",
+            ),
+            (
                 "environments",
                 "Isolation during a release, a failover and a backup, and 200 namespaces",
             ),
@@ -188,7 +192,7 @@ struct Soak {
 
 type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
 
-const SOAKS: [(&str, Kind); 22] = [
+const SOAKS: [(&str, Kind); 23] = [
     ("api", Kind::Api),
     ("brokers", Kind::Tests(&BROKERS)),
     ("cache", Kind::Cache),
@@ -197,6 +201,7 @@ const SOAKS: [(&str, Kind); 22] = [
     ("complete", Kind::Tests(&COMPLETE)),
     ("database", Kind::Tests(&DATABASE)),
     ("delivery", Kind::Tests(&DELIVERY)),
+    ("documents", Kind::Tests(&DOCUMENTS)),
     ("environments", Kind::Tests(&ENVIRONMENTS)),
     ("jobs", Kind::Tests(&JOBS)),
     ("laptop", Kind::Laptop),
@@ -271,6 +276,11 @@ const DATABASE: Soak = Soak {
 const DELIVERY: Soak = Soak {
     tests: &["stories::delivery::"],
     prepare: delivery::prepare_soak,
+    ..LIVE
+};
+
+const DOCUMENTS: Soak = Soak {
+    tests: &["alone::documents::"],
     ..LIVE
 };
 

@@ -212,11 +212,13 @@
       {{ printf "%.0f" $value }} jobs are in the queue {{ $labels.queue }} of
       {{ $labels.application }} in namespace {{ $labels.namespace }}.
 
-# The operator also reports a database without pods, and the nodes also report without the operator.
+# The operator also reports a database without pods, and the nodes of PostgreSQL also report without the
+# operator. A member of MongoDB that does not answer has only the metric `up`.
 - alert: OrlopPrimaryMissing
   expr: |-
     max by (namespace, application, component) (
       orlop_postgres_up{${operator}, ${watched}} or orlop_database_primary{job="orlop-database", ${watched}}
+      or orlop_mongodb_primary{${operator}, ${watched}} or orlop_mongodb_up{${operator}, ${watched}}
     ) == 0
     unless on (namespace, application, component)
       orlop_status_ready{${operator}, ${watched}, kind="DatabaseTier", reason="Restoring"}
@@ -234,9 +236,11 @@
     min by (namespace, application, component) (
       orlop_database_primary{job="orlop-database", ${watched}} + orlop_database_standby{job="orlop-database", ${watched}}
       or orlop_status_ready{${operator}, ${watched}, kind="DatabaseTier",
-        reason=~"CrashLooping|Degraded|ImagePullFailed|OutOfMemory|PodsForbidden|ProbeFailing|QuotaExceeded|Unschedulable|VolumePending"}
+        reason=~"CrashLooping|DataConflict|Degraded|ImagePullFailed|OutOfMemory|PodsForbidden|ProbeFailing|QuotaExceeded|Unschedulable|VolumePending"}
     ) == 0
-    and on (namespace, application, component) orlop_database_primary{job="orlop-database", ${watched}} == 1
+    and on (namespace, application, component) (
+      orlop_database_primary{job="orlop-database", ${watched}} or orlop_mongodb_primary{${operator}, ${watched}}
+    ) == 1
   for: ${forSeconds}s
   labels: {severity: warning}
   annotations:
@@ -296,6 +300,9 @@
       1 - orlop_database_volume_free_bytes{job="orlop-database", ${watched}}
         / orlop_database_volume_bytes{job="orlop-database", ${watched}},
       "volume", "$1$2", "pod", "(.+-pg-backup)-.+|(.+)"
+    ) or label_replace(
+      orlop_mongodb_volume_used_bytes{${operator}, ${watched}} / orlop_mongodb_volume_bytes{${operator}, ${watched}},
+      "volume", "$1", "member", "(.+)"
     )) > 85
   for: ${forSeconds}s
   labels: {severity: warning}

@@ -16,8 +16,8 @@ pub struct Defaults {
     #[schemars(range(min = 1, max = 1000))]
     pub replicas: Option<i32>,
 
-    /// `standbys` of databases without an `image` of their own. A lower value removes no standby.
-    /// Default: none.
+    /// `standbys` of databases without an `image` of their own. A MongoDB gets 3 members for 1 or 2,
+    /// and 5 for more. A lower value removes no standby. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 8))]
     pub standbys: Option<i32>,
@@ -41,7 +41,7 @@ pub struct Defaults {
     #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
     pub storage_class_name: Option<String>,
 
-    /// `backup.store` of databases without an `image` of their own, which so get backups. A database
+    /// `backup.store` of each PostgreSQL without an `image` of its own, which so gets backups. A database
     /// that has backups keeps its store. `/<namespace>/<database>` is added to `s3.path`, and each
     /// namespace needs the Secrets. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -59,7 +59,7 @@ pub struct Rules {
     #[schemars(range(min = 1, max = 1000))]
     pub min_replicas: Option<i32>,
 
-    /// Lowest `standbys` of a database. Default: none.
+    /// Lowest `standbys` of a database. A MongoDB needs one member more. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 8))]
     pub min_standbys: Option<i32>,
@@ -74,7 +74,7 @@ pub struct Rules {
     #[schemars(range(min = 1, max = 3))]
     pub min_broker_nodes: Option<i32>,
 
-    /// Whether each database must have `backup`. Default: false.
+    /// Whether each database must have `backup`, which a MongoDB cannot have. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub backup: bool,
 

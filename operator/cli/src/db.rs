@@ -31,7 +31,7 @@ pub(crate) enum Verb {
     Restore(restore::Args),
     /// Make a standby the primary, without a loss of writes
     Switchover(switchover::Args),
-    /// Run psql or another program with a connection to the database
+    /// Run psql, mongosh or another program with a connection to the database
     #[command(after_help = connect::HELP)]
     Connect(connect::Args),
 }
@@ -59,12 +59,26 @@ impl Named {
     /// Finds a database that Orlop runs.
     async fn find(&self, cluster: &Cluster) -> Result<Database, Failure> {
         let database = Database::find(self.database.as_deref(), cluster).await?;
-        if database.spec.postgres.is_some() {
+        if database.spec.external.is_none() {
             return Ok(database);
         }
         Err(Failure::Unfit(format!(
             "{} is external, so Orlop does not run it: use the tools of its provider",
             database.title()
+        )))
+    }
+
+    /// Finds a database that can have backups.
+    async fn find_postgres(&self, cluster: &Cluster) -> Result<Database, Failure> {
+        let database = self.find(cluster).await?;
+        if database.spec.postgres.is_some() {
+            return Ok(database);
+        }
+        Err(Failure::Unfit(format!(
+            "{} is a MongoDB, and Orlop makes backups only of PostgreSQL: run mongodump or \
+             mongorestore through `{}`",
+            database.title(),
+            database.command("connect")
         )))
     }
 }

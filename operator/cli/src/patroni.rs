@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::ObjectMeta;
-use orlop_crds::{DatabaseTier, DatabaseTierSpec, database_tier::Postgres};
+use orlop_crds::DatabaseTier;
 use orlop_plan::{DatabaseNames, Object};
 
 /// Suffix of the ConfigMap with the lock. In each ConfigMap, also the annotation with the pod of the
@@ -14,7 +14,7 @@ pub(crate) const SYNC: &str = "sync";
 pub(crate) const FAILOVER: &str = "failover";
 
 /// The record of the first primary, after which the operator creates the standbys. `None` for a
-/// database without standbys.
+/// database without Patroni.
 pub(crate) fn first_election(database: &DatabaseTier) -> Option<Object> {
     let name = database.metadata.name.as_deref()?;
     let config_map = ConfigMap {
@@ -25,11 +25,6 @@ pub(crate) fn first_election(database: &DatabaseTier) -> Option<Object> {
         },
         ..ConfigMap::default()
     };
-    (standbys(&database.spec) > 0).then(|| config_map.into())
-}
-
-/// The declared number of standbys.
-pub(crate) fn standbys(spec: &DatabaseTierSpec) -> i32 {
-    let standbys = spec.postgres.as_ref().and_then(|it| it.standbys);
-    standbys.unwrap_or(Postgres::DEFAULT_STANDBYS)
+    (database.spec.postgres.is_some() && database.spec.standbys() > Some(0))
+        .then(|| config_map.into())
 }

@@ -103,6 +103,14 @@ pub struct ImageArgs {
     )]
     pub postgres: String,
 
+    /// Image of MongoDB
+    #[arg(
+        long = "mongodb-image",
+        env = "ORLOP_MONGODB_IMAGE",
+        default_value = ""
+    )]
+    pub mongodb: String,
+
     /// Image of RabbitMQ
     #[arg(
         long = "rabbitmq-image",
@@ -145,6 +153,7 @@ impl From<ImageArgs> for Images {
         let ImageArgs {
             edge,
             postgres,
+            mongodb,
             rabbitmq,
             valkey,
             worker,
@@ -156,6 +165,7 @@ impl From<ImageArgs> for Images {
         Self {
             edge,
             postgres,
+            mongodb,
             rabbitmq,
             valkey,
             worker,

@@ -25,6 +25,9 @@ pub(crate) fn generate(hosts: Vec<String>) -> Result<Certificate, rcgen::Error> 
     let authority = CertifiedIssuer::self_signed(authority, KeyPair::generate()?)?;
 
     let mut own = parameters(hosts, COMMON_NAME)?;
+    // MongoDB recognises the members of a replica set by this name.
+    own.distinguished_name
+        .push(DnType::OrganizationName, "Orlop");
     own.is_ca = IsCa::ExplicitNoCa;
     own.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     own.extended_key_usages = vec![

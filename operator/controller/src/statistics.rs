@@ -51,7 +51,7 @@ pub(crate) struct Metric {
     name: &'static str,
     help: &'static str,
     is_counter: bool,
-    /// Field of `INFO`, or expression of SQL.
+    /// Field of an answer, or expression of SQL.
     pub(crate) source: &'static str,
 }
 
@@ -205,8 +205,8 @@ mod tests {
     async fn a_server_that_hangs_is_down_and_has_no_other_metric() {
         let labels = |name: &str| vec![("name", name.to_owned())];
         let statistics = Statistics::new();
-        let (_, of_postgres) = statistics.servers[0].metrics();
-        let answer = future::ok(vec![7.0; of_postgres.len()]).boxed();
+        let (_, of_mongodb) = statistics.servers[0].metrics();
+        let answer = future::ok(vec![7.0; of_mongodb.len()]).boxed();
         let reads = vec![
             (labels("hangs"), future::pending().boxed()),
             (labels("answers"), answer),
@@ -218,10 +218,10 @@ mod tests {
         let mut metrics = String::new();
         text::encode(&mut metrics, &registry).unwrap();
         for line in [
-            r#"orlop_postgres_up{name="hangs"} 0"#,
-            r#"orlop_postgres_up{name="answers"} 1"#,
-            r#"orlop_postgres_commits_total{name="answers"} 7.0"#,
-            r#"orlop_postgres_size_bytes{name="answers"} 7.0"#,
+            r#"orlop_mongodb_up{name="hangs"} 0"#,
+            r#"orlop_mongodb_up{name="answers"} 1"#,
+            r#"orlop_mongodb_inserts_total{name="answers"} 7.0"#,
+            r#"orlop_mongodb_cache_bytes{name="answers"} 7.0"#,
         ] {
             assert!(metrics.contains(line), "{line} is not in {metrics}");
         }

@@ -48,6 +48,10 @@ pub use self::{
         },
         database::{
             DatabaseLogin, Names as DatabaseNames,
+            mongodb::{
+                self,
+                protocol::{MongoDbSource, MongoDbTask},
+            },
             protocol::{PostgresReading, PostgresSource, PostgresTask},
         },
         worker::{self, protocol::WorkersSource},
@@ -74,6 +78,7 @@ pub struct Settings {
 pub struct Images {
     pub edge: String,
     pub postgres: String,
+    pub mongodb: String,
     pub rabbitmq: String,
     pub valkey: String,
     pub worker: String,
@@ -85,12 +90,17 @@ pub struct Images {
 }
 
 impl Images {
+    /// The official image. Orlop publishes no image of MongoDB, because of its licence.
+    pub const MONGODB: &str = "docker.io/library/mongo:8.0.26";
+
     /// Registries of the images, with their paths.
     #[must_use]
     pub fn registries(&self) -> std::collections::BTreeSet<String> {
         let Self {
             edge,
             postgres,
+            // It is the official image, so the pull Secrets for Orlop's images are not for its registry.
+            mongodb: _,
             rabbitmq,
             valkey,
             worker,
@@ -121,6 +131,7 @@ impl Images {
         Self {
             edge: image("edge"),
             postgres: image("postgres"),
+            mongodb: Self::MONGODB.to_owned(),
             rabbitmq: image("rabbitmq"),
             valkey: image("valkey"),
             worker: image("worker"),

@@ -17,6 +17,7 @@ macro_rules! for_each_protocol {
             checks { source: ChecksSource, }
             denied_port { source: DeniedPort, }
             kafka { source: KafkaSource, command: Kafka(KafkaTask), }
+            mongodb { source: MongoDbSource, command: MongoDb(MongoDbTask), statistics: Members, }
             postgres { source: PostgresSource, command: Postgres(PostgresTask), statistics: Databases, }
             rabbitmq { source: RabbitMqSource, command: RabbitMq(RabbitMqTask), }
             replicated { source: ReplicatedSource, command: Replicated(ReplicatedTask), }

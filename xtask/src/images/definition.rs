@@ -61,11 +61,15 @@ pub(super) struct Libraries {
     pub(super) from: PathBuf,
     /// Their folder in the image.
     pub(super) to: PathBuf,
+    /// Patterns for the files that the image gets, relative to that folder. Default: all files.
+    #[serde(default)]
+    pub(super) keep: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Manager {
+    Conda,
     Maven,
     Npm,
 }
@@ -221,7 +225,7 @@ fn pin(package: &str, suite: &str, versions: &Versions) -> Result<String> {
     Ok(format!("{package}={version}"))
 }
 
-fn patterns<'a>(texts: impl Iterator<Item = &'a String>) -> Result<Vec<Pattern>> {
+pub(super) fn patterns<'a>(texts: impl Iterator<Item = &'a String>) -> Result<Vec<Pattern>> {
     texts
         .map(|text| Pattern::new(text).with_context(|| format!("{text:?} is not a valid pattern")))
         .collect()
@@ -322,6 +326,7 @@ pub(super) mod tests {
                 "orlop-fixture-celery",
                 "orlop-fixture-jobs",
                 "orlop-fixture-mailer",
+                "orlop-fixture-mongodb",
                 "orlop-fixture-page",
                 "orlop-fixture-revision",
                 "orlop-fixture-shop-page",

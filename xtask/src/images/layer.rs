@@ -106,7 +106,7 @@ pub(super) fn digest(bytes: &[u8]) -> String {
 }
 
 /// Whether a pattern matches the path or one of its parent directories.
-fn is_within(path: &Path, patterns: &[Pattern]) -> bool {
+pub(super) fn is_within(path: &Path, patterns: &[Pattern]) -> bool {
     let within_a_segment = MatchOptions {
         require_literal_separator: true,
         ..MatchOptions::new()

@@ -1,14 +1,16 @@
-//! Libraries from Maven Central and npm for images. They are downloaded once for each version of their list.
+//! Libraries from conda-forge, Maven Central and npm for images. They are downloaded once for each version of
+//! their list.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-use super::definition::{File, Libraries, Manager};
-use super::layer::digest;
+use super::definition::{File, Libraries, Manager, patterns};
+use super::layer::{digest, is_within};
 use crate::cluster::packages::{self, Package};
 use crate::progress::Progress;
 use crate::{command, folder, search_path};
@@ -20,16 +22,32 @@ const LIMIT: Duration = Duration::from_mins(10);
 struct Download {
     program: &'static str,
     /// The Debian package, if the program is not installed in another way.
-    package: Package,
+    package: Option<Package>,
     lists: &'static [&'static str],
     arguments: &'static [&'static str],
     /// The folder that it fills.
     output: &'static str,
 }
 
+const CONDA: Download = Download {
+    program: "micromamba",
+    package: None,
+    lists: &["packages.txt"],
+    arguments: &[
+        "create",
+        "--yes",
+        "--quiet",
+        "--override-channels",
+        "--channel=conda-forge",
+        "--prefix=./environment",
+        "--file=packages.txt",
+    ],
+    output: "environment",
+};
+
 const MAVEN: Download = Download {
     program: "mvn",
-    package: ("maven", "/usr/bin/mvn"),
+    package: Some(("maven", "/usr/bin/mvn")),
     lists: &["pom.xml"],
     arguments: &[
         "--batch-mode",
@@ -44,7 +62,7 @@ const MAVEN: Download = Download {
 
 const NPM: Download = Download {
     program: "npm",
-    package: ("npm", "/usr/bin/npm"),
+    package: Some(("npm", "/usr/bin/npm")),
     lists: &["package.json", "package-lock.json"],
     arguments: &["ci", "--ignore-scripts", "--no-audit", "--no-fund"],
     output: "node_modules",
@@ -53,6 +71,7 @@ const NPM: Download = Download {
 /// Downloads the libraries unless `store` has them, and returns their files.
 pub(super) fn files(libraries: &Libraries, store: &Path, progress: Progress) -> Result<Vec<File>> {
     let download = match libraries.manager {
+        Manager::Conda => CONDA,
         Manager::Maven => MAVEN,
         Manager::Npm => NPM,
     };
@@ -69,7 +88,13 @@ pub(super) fn files(libraries: &Libraries, store: &Path, progress: Progress) -> 
     let finished = store.join("libraries").join(key);
     if !finished.exists() {
         if !search_path::has(download.program) {
-            packages::ensure(&[download.package], progress)?;
+            let missing = || {
+                format!(
+                    "failed to find {}, which Debian does not have: install it",
+                    download.program
+                )
+            };
+            packages::ensure(&[download.package.with_context(missing)?], progress)?;
         }
         // An interrupted run leaves no incomplete libraries.
         let unfinished = finished.with_extension("unfinished");
@@ -90,7 +115,14 @@ pub(super) fn files(libraries: &Libraries, store: &Path, progress: Progress) -> 
         fs::rename(unfinished.join(download.output), &finished)?;
         folder::remove(&unfinished)?;
     }
-    below(&finished, &libraries.to)
+    let keep = patterns(libraries.keep.iter())?;
+    let is_kept = |file: &File| {
+        let path = file.to.strip_prefix(&libraries.to);
+        keep.is_empty() || path.is_ok_and(|path| is_within(path, &keep))
+    };
+    let mut files = below(&finished, &libraries.to)?;
+    files.retain(is_kept);
+    Ok(files)
 }
 
 /// The files of a folder and of its subfolders, with their paths below `to`.
@@ -102,10 +134,11 @@ fn below(folder: &Path, to: &Path) -> Result<Vec<File>> {
         if entry.file_type()?.is_dir() {
             files.extend(below(&from, &to)?);
         } else {
+            let is_program = entry.metadata()?.permissions().mode() & 0o100 != 0;
             files.push(File {
                 from,
                 to,
-                mode: 0o644,
+                mode: if is_program { 0o755 } else { 0o644 },
             });
         }
     }

@@ -35,13 +35,13 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: PostgreSQL database that Orlop runs, or an existing database.
+        description: PostgreSQL or MongoDB that Orlop runs, or an existing database.
         properties:
           spec:
-            description: "Desired state of the database: exactly one of `postgres` and `external`."
+            description: "Desired state of the database: exactly one of `postgres`, `mongodb` and `external`."
             properties:
               backup:
-                description: "Backups, which a Restore needs. Not allowed with `external`. Default: none."
+                description: "Backups, which a Restore needs. Only allowed with `postgres`. Default: none."
                 properties:
                   keep:
                     description: "How far back a restore can reach, rounded up to whole days. Default: 168h."
@@ -212,10 +212,17 @@ spec:
               external:
                 description: Existing database that Orlop does not run.
                 properties:
+                  engine:
+                    description: "Sort of the database, from which the variables of its clients follow. Default: `PostgreSQL`."
+                    enum:
+                    - PostgreSQL
+                    - MongoDB
+                    type: string
                   secretName:
                     description: |-
                       Name of a Secret in the same namespace with the keys `type`, `host`, `port`, `database`,
                       `username`, `password` and `uri`, and optionally `read-uri` with the address of its standbys.
+                      A MongoDB needs only `uri`.
                     maxLength: 253
                     minLength: 1
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -241,6 +248,83 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              mongodb:
+                description: MongoDB that Orlop runs.
+                properties:
+                  image:
+                    description: |-
+                      Container image with `mongod` of version 8.0. Default: the official image, in the version of
+                      the last restart.
+                    maxLength: 512
+                    minLength: 1
+                    pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
+                    type: string
+                  members:
+                    description: |-
+                      Number of members: 1, 3 or 5. Three survive the loss of one zone. It can change in both
+                      directions while the database runs. Default: 1.
+                    format: int32
+                    maximum: 5.0
+                    minimum: 1.0
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: must be 1, 3 or 5, because a write needs a majority of the members
+                      rule: self % 2 == 1
+                  resources:
+                    description: |-
+                      CPU and memory of each member. The size of its cache follows from the memory limit, which
+                      must be at least 512Mi. Default: 100m CPU and 1Gi memory. Fields: see `databasetiers.spec.backup.resources`.
+                    properties:
+                      limits:
+                        properties:
+                          cpu:
+                            maxLength: 20
+                            minimum: 0.0
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            maxLength: 20
+                            minimum: 0.0
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                            x-kubernetes-int-or-string: true
+                        type: object
+                      requests:
+                        properties:
+                          cpu:
+                            maxLength: 20
+                            minimum: 0.0
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            maxLength: 20
+                            minimum: 0.0
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                            x-kubernetes-int-or-string: true
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: "`requests.cpu` must be less than or equal to `limits.cpu`"
+                      rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
+                    - message: "`requests.memory` must be less than or equal to `limits.memory`"
+                      rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                  storage:
+                    description: "Size of each member's volume. It can grow if the storage class allows it. Default: 4Gi."
+                    maxLength: 20
+                    minimum: 0.0
+                    pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: must be at least 2Gi and at most 64Ti
+                      rule: >-
+                        quantity(string(self)).compareTo(quantity('2Gi')) >= 0 &&
+                        quantity(string(self)).compareTo(quantity('64Ti')) <= 0
+                  storageClassName:
+                    description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
+                    maxLength: 253
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
+                type: object
               nodeSelector:
                 additionalProperties:
                   maxLength: 63
@@ -283,8 +367,8 @@ spec:
                     key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
               postgres:
                 description: >-
-                  PostgreSQL that Orlop runs. Exactly one of `postgres` and `external` must be
-                  set.
+                  PostgreSQL that Orlop runs. Exactly one of `postgres`, `mongodb` and `external`
+                  must be set.
                 properties:
                   extensions:
                     description: |-
@@ -384,7 +468,7 @@ spec:
                         quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                         quantity(string(self)).compareTo(quantity('64Ti')) <= 0
                   storageClassName:
-                    description: "Storage class of new volumes. An existing volume keeps its class. Default: that of the cluster."
+                    description: See `databasetiers.spec.mongodb.storageClassName`.
                     maxLength: 253
                     minLength: 1
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -452,14 +536,18 @@ spec:
                 x-kubernetes-list-type: atomic
             type: object
             x-kubernetes-validations:
-            - message: exactly one of `postgres`, `external` must be set
-              rule: "[has(self.postgres), has(self.external)].filter(x, x).size() == 1"
+            - message: exactly one of `postgres`, `mongodb`, `external` must be set
+              rule: "[has(self.postgres), has(self.mongodb), has(self.external)].filter(x, x).size() == 1"
             - message: "`deletion` must not be set with `external`, because Orlop does not delete an existing database"
               rule: "!(has(self.external) && has(self.deletion))"
             - message: "`backup` must not be set with `external`, because Orlop does not run that database"
               rule: "!(has(self.external) && has(self.backup))"
-            - message: "`postgres` and `external` cannot be replaced by each other, because the data would not move; create another database"
-              rule: has(self.postgres) == has(oldSelf.postgres)
+            - message: "`backup` must not be set with `mongodb`, because Orlop makes backups only of PostgreSQL"
+              rule: "!(has(self.mongodb) && has(self.backup))"
+            - message: "`postgres`, `mongodb` and `external` cannot be replaced by each other, because the data would not move; create another database"
+              rule: >-
+                has(self.postgres) == has(oldSelf.postgres) && has(self.mongodb) ==
+                has(oldSelf.mongodb)
           status:
             default:
               observedGeneration: -1
@@ -659,7 +747,7 @@ spec:
                     description: Storage class of the volumes, if the spec names one.
                     type: string
                   version:
-                    description: Major version of PostgreSQL.
+                    description: Major version of PostgreSQL. Absent for MongoDB.
                     enum:
                     - "17"
                     type: string
@@ -667,7 +755,6 @@ spec:
                 - deletion
                 - image
                 - storage
-                - version
                 type: object
               endpoint:
                 description: Address inside the cluster, without credentials.

@@ -94,7 +94,7 @@ spec:
                 properties:
                   backupStore:
                     description: |-
-                      `backup.store` of databases without an `image` of their own, which so get backups. A database
+                      `backup.store` of each PostgreSQL without an `image` of its own, which so gets backups. A database
                       that has backups keeps its store. `/<namespace>/<database>` is added to `s3.path`, and each
                       namespace needs the Secrets. Default: none.
                     properties:
@@ -198,8 +198,8 @@ spec:
                     type: integer
                   standbys:
                     description: |-
-                      `standbys` of databases without an `image` of their own. A lower value removes no standby.
-                      Default: none.
+                      `standbys` of databases without an `image` of their own. A MongoDB gets 3 members for 1 or 2,
+                      and 5 for more. A lower value removes no standby. Default: none.
                     format: int32
                     maximum: 8.0
                     minimum: 0.0
@@ -274,7 +274,7 @@ spec:
                   What runs already keeps running. Default: none.
                 properties:
                   backup:
-                    description: "Whether each database must have `backup`. Default: false."
+                    description: "Whether each database must have `backup`, which a MongoDB cannot have. Default: false."
                     type: boolean
                   minBrokerNodes:
                     description: "Lowest `nodes` of a broker. Default: none."
@@ -297,7 +297,7 @@ spec:
                     minimum: 1.0
                     type: integer
                   minStandbys:
-                    description: "Lowest `standbys` of a database. Default: none."
+                    description: "Lowest `standbys` of a database. A MongoDB needs one member more. Default: none."
                     format: int32
                     maximum: 8.0
                     minimum: 1.0

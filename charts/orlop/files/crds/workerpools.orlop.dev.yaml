@@ -1449,7 +1449,7 @@ spec:
                   none.
                 items:
                   description: |-
-                    Object that a service connects to: exactly one of `service`, `database`, `cache`, `broker` and
+                    Object that a service connects to: exactly one of `service`, `database`, `mongodb`, `cache`, `broker` and
                     `kafka`.
                   properties:
                     broker:
@@ -1477,7 +1477,7 @@ spec:
                       - name
                       type: object
                     database:
-                      description: DatabaseTier.
+                      description: DatabaseTier with PostgreSQL.
                       properties:
                         name:
                           description: Name of the object.
@@ -1490,6 +1490,18 @@ spec:
                       type: object
                     kafka:
                       description: BrokerTier with Kafka.
+                      properties:
+                        name:
+                          description: Name of the object.
+                          maxLength: 52
+                          minLength: 1
+                          pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    mongodb:
+                      description: DatabaseTier with MongoDB.
                       properties:
                         name:
                           description: Name of the object.
@@ -1514,8 +1526,8 @@ spec:
                       type: integer
                     service:
                       description: >-
-                        AppService. Exactly one of `service`, `database`, `cache`, `broker` and `kafka`
-                        must be set.
+                        AppService. Exactly one of `service`, `database`, `mongodb`, `cache`, `broker`
+                        and `kafka` must be set.
                       properties:
                         name:
                           description: Name of the object.
@@ -1530,8 +1542,10 @@ spec:
                   - name
                   type: object
                   x-kubernetes-validations:
-                  - message: exactly one of `service`, `database`, `cache`, `broker`, `kafka` must be set
-                    rule: "[has(self.service), has(self.database), has(self.cache), has(self.broker), has(self.kafka)].filter(x, x).size() == 1"
+                  - message: >-
+                      exactly one of `service`, `database`, `mongodb`, `cache`, `broker`, `kafka`
+                      must be set
+                    rule: "[has(self.service), has(self.database), has(self.mongodb), has(self.cache), has(self.broker), has(self.kafka)].filter(x, x).size() == 1"
                 maxItems: 32
                 type: array
                 x-kubernetes-list-map-keys:

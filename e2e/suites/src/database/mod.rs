@@ -187,22 +187,8 @@ impl Database {
         let paused = ledger
             .pause_around(async || process::kill(&primary))
             .await?;
-        // The kubelet would wait longer before each further restart.
-        let pods = self.namespace.api::<Pod>();
-        pods.delete(
-            &primary.name_any(),
-            &DeleteParams::default().grace_period(1),
-        )
-        .await?;
-        eventually(WAIT_MAX, "the killed pod is gone", async || {
-            let pod = pods.get_opt(&primary.name_any()).await?;
-            ensure!(
-                pod.and_then(|pod| pod.uid()) != primary.uid(),
-                "it is there"
-            );
-            Ok(paused)
-        })
-        .await
+        self.namespace.replace_killed(&primary).await?;
+        Ok(paused)
     }
 
     /// Asks for a switchover, as `orlop db switchover` does.
@@ -256,6 +242,25 @@ impl Database {
         .await?;
         ensure!(phase == Some(wanted), "'{name}' is {phase:?}: {result:?}");
         Ok(result.unwrap_or_default())
+    }
+}
+
+impl TestNamespace {
+    /// Deletes a pod whose processes were killed, and waits until it is gone. The kubelet would wait
+    /// longer before each further restart.
+    ///
+    /// # Errors
+    /// When it stays.
+    pub async fn replace_killed(&self, killed: &Pod) -> Result<()> {
+        let (pods, name) = (self.api::<Pod>(), killed.name_any());
+        pods.delete(&name, &DeleteParams::default().grace_period(1))
+            .await?;
+        eventually(WAIT_MAX, "the killed pod is gone", async || {
+            let pod = pods.get_opt(&name).await?;
+            ensure!(pod.and_then(|pod| pod.uid()) != killed.uid(), "it is there");
+            Ok(())
+        })
+        .await
     }
 }
 

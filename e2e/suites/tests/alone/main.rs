@@ -5,6 +5,7 @@ mod caches;
 mod causes;
 mod clusters;
 mod databases;
+mod documents;
 mod environments;
 mod killed_operator;
 mod lost_zone;

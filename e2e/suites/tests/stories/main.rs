@@ -15,6 +15,7 @@ mod database_recovery;
 mod deleted_objects;
 mod deletion;
 mod delivery;
+mod documents;
 mod edge;
 mod edited_fields;
 mod external_broker;

@@ -1,17 +1,13 @@
 //! `orlop db connect`: forwards a local port to a node, and runs a client.
 
 use std::{
-    convert::Infallible,
-    ffi::{OsStr, OsString},
-    io::ErrorKind,
-    net::Ipv4Addr,
-    process::ExitCode,
-    sync::Arc,
+    convert::Infallible, ffi::OsString, io::ErrorKind, net::Ipv4Addr, process::ExitCode, sync::Arc,
 };
 
 use anyhow::{Context as _, anyhow};
 use orlop_contract::postgres::{DATABASE, PORT, PRIMARY, STANDBY, USER, USER_PASSWORD};
 use orlop_crds::BindingReference;
+use orlop_plan::mongodb;
 use tokio::{
     net::{TcpListener, TcpStream},
     process::Command,
@@ -22,14 +18,21 @@ use super::{Database, Named, nodes};
 use crate::{Failure, args::Connection, cluster::Cluster, forward, output};
 
 pub(super) const HELP: &str = "\
-The program gets PGHOST, PGPORT, PGUSER, PGPASSWORD, PGDATABASE, PGSSLMODE and DATABASE_URL, and its
-exit code is that of this command. With --port and without a program, the URL with the password is
-printed, and the port stays open until Ctrl-C.
+The program gets PGHOST, PGPORT, PGUSER, PGPASSWORD, PGDATABASE, PGSSLMODE and DATABASE_URL, or
+MONGODB_URI for a MongoDB. Its exit code is that of this command. With --port and without a program,
+the URL with the password is printed, and the port stays open until Ctrl-C.
 
 The connections go through the Kubernetes API. They need the permissions to list pods, to get the
 Secret <database>-binding, and to get and create pods/portforward.";
 
-const DEFAULT_CLIENT: &str = "psql";
+/// mongosh reads no variable by itself, and an argument would show the password to other users.
+const MONGOSH: [&str; 5] = [
+    "mongosh",
+    "--nodb",
+    "--shell",
+    "--eval",
+    "db = connect(process.env.MONGODB_URI)",
+];
 const HOST: Ipv4Addr = Ipv4Addr::LOCALHOST;
 /// The Kubernetes API encrypts the way to the pod, and older databases have no certificate.
 const SSL_MODE: &str = "disable";
@@ -46,7 +49,7 @@ pub(crate) struct Args {
     /// Port on 127.0.0.1; default and 0: a free one
     #[arg(long, value_name = "N")]
     port: Option<u16>,
-    /// Program and its arguments; default: psql
+    /// Program and its arguments; default: psql or mongosh
     #[arg(last = true)]
     command: Vec<OsString>,
 }
@@ -56,6 +59,15 @@ struct Tunnel {
     database: Database,
     is_read: bool,
     cluster: Cluster,
+}
+
+/// How a client on this machine reaches the database. Generated passwords consist of letters and digits,
+/// so the URL needs no encoding.
+struct Login {
+    url: String,
+    variables: Vec<(&'static str, String)>,
+    /// The usual program with its arguments.
+    client: &'static [&'static str],
 }
 
 pub(super) async fn run(
@@ -77,35 +89,32 @@ pub(super) async fn run(
     let listener = TcpListener::bind((HOST, wanted)).await;
     let listener = listener.with_context(failed)?;
     let port = listener.local_addr().with_context(failed)?.port();
+    let login = match tunnel.database.spec.mongodb {
+        Some(_) => Login::mongodb(port, &password),
+        None => Login::postgres(port, &password),
+    };
     tokio::select! {
         Err(error) = Arc::new(tunnel).serve(listener) => Err(error.into()),
-        code = client(args, port, &password) => Ok(code?),
+        code = client(args, port, login) => Ok(code?),
     }
 }
 
 /// Runs the client, or waits for Ctrl-C if the user has an own one.
-async fn client(args: &Args, port: u16, password: &str) -> anyhow::Result<ExitCode> {
+async fn client(args: &Args, port: u16, login: Login) -> anyhow::Result<ExitCode> {
     const NO_SIGNAL: &str = "failed to wait for Ctrl-C";
-    // Generated passwords consist of letters and digits.
-    let url = format!("postgresql://{USER}:{password}@{HOST}:{port}/{DATABASE}?sslmode={SSL_MODE}");
     if args.command.is_empty() && args.port.is_some() {
-        output::print(&format!("{url}\n"))?;
+        output::print(&format!("{}\n", login.url))?;
         eprintln!("the port {port} is forwarded until Ctrl-C");
         ctrl_c().await.context(NO_SIGNAL)?;
         return Ok(ExitCode::SUCCESS);
     }
-    let program = args.command.first();
-    let program = program.map_or(OsStr::new(DEFAULT_CLIENT), OsString::as_os_str);
+    let default = login.client.iter().map(OsString::from).collect();
+    let words: Vec<_> = Some(args.command.clone())
+        .filter(|it| !it.is_empty())
+        .unwrap_or(default);
+    let (program, arguments) = words.split_first().context("failed to choose a program")?;
     let mut command = Command::new(program);
-    command.args(args.command.iter().skip(1)).envs([
-        ("PGHOST", HOST.to_string().as_str()),
-        ("PGPORT", &port.to_string()),
-        ("PGUSER", USER),
-        ("PGPASSWORD", password),
-        ("PGDATABASE", DATABASE),
-        ("PGSSLMODE", SSL_MODE),
-        ("DATABASE_URL", &url),
-    ]);
+    command.args(arguments).envs(login.variables);
     for name in OVERRIDING {
         command.env_remove(name);
     }
@@ -129,8 +138,42 @@ async fn client(args: &Args, port: u16, password: &str) -> anyhow::Result<ExitCo
     Ok(code.map_or(ExitCode::FAILURE, ExitCode::from))
 }
 
+impl Login {
+    fn postgres(port: u16, password: &str) -> Self {
+        let url =
+            format!("postgresql://{USER}:{password}@{HOST}:{port}/{DATABASE}?sslmode={SSL_MODE}");
+        let variables = vec![
+            ("PGHOST", HOST.to_string()),
+            ("PGPORT", port.to_string()),
+            ("PGUSER", USER.to_owned()),
+            ("PGPASSWORD", password.to_owned()),
+            ("PGDATABASE", DATABASE.to_owned()),
+            ("PGSSLMODE", SSL_MODE.to_owned()),
+            ("DATABASE_URL", url.clone()),
+        ];
+        Self {
+            url,
+            variables,
+            client: &["psql"],
+        }
+    }
+
+    /// Without `directConnection`, a driver would go on to the names of the members in the cluster.
+    fn mongodb(port: u16, password: &str) -> Self {
+        let (user, database) = (mongodb::USER, mongodb::DATABASE);
+        let url = format!(
+            "mongodb://{user}:{password}@{HOST}:{port}/{database}?authSource=admin&directConnection=true"
+        );
+        Self {
+            variables: vec![("MONGODB_URI", url.clone())],
+            url,
+            client: &MONGOSH,
+        }
+    }
+}
+
 impl Tunnel {
-    /// PostgreSQL limits the number of connections.
+    /// The database limits the number of connections.
     async fn serve(self: Arc<Self>, listener: TcpListener) -> anyhow::Result<Infallible> {
         loop {
             let accepted = listener.accept().await;
@@ -147,7 +190,13 @@ impl Tunnel {
     /// Each connection chooses its node, so a client that connects again finds a new primary.
     async fn forward(&self, mut client: TcpStream) -> anyhow::Result<()> {
         let pod = self.pod().await?;
-        let mut server = forward::connect(&pod, PORT, &self.cluster).await?;
+        let port = self
+            .database
+            .spec
+            .mongodb
+            .as_ref()
+            .map_or(PORT, |_| mongodb::PORT);
+        let mut server = forward::connect(&pod, port, &self.cluster).await?;
         let lost = || format!("failed to forward a connection to the pod {pod}");
         client.set_nodelay(true).with_context(lost)?;
         let copied = tokio::io::copy_bidirectional(&mut client, &mut server).await;

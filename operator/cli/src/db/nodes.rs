@@ -1,16 +1,17 @@
-//! The nodes of a database, from their pods. Their labels are right also while the operator is down.
+//! The nodes of a database, from their pods. The labels of PostgreSQL are right also while the operator
+//! is down. The roles of MongoDB are from the status.
 
 use k8s_openapi::api::core::v1::Pod;
 use orlop_contract::{
     HEALTH_PORT,
-    postgres::{PRIMARY, ROLE_LABEL, SCOPE_LABEL},
+    postgres::{PRIMARY, ROLE_LABEL, SCOPE_LABEL, STANDBY},
 };
 use orlop_crds::database_tier::Postgres;
-use orlop_plan::{DatabaseNames, Kind, labels};
+use orlop_plan::{DatabaseNames, Kind, labels, mongodb};
 use serde::Serialize;
 
 use super::Database;
-use crate::{cluster::Cluster, forward, patroni};
+use crate::{cluster::Cluster, forward};
 
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Node {
@@ -25,9 +26,9 @@ pub(super) struct Node {
 
 /// Returns the declared nodes, and further ones that still have a pod.
 pub(super) async fn read(database: &Database, cluster: &Cluster) -> anyhow::Result<Vec<Node>> {
-    if database.spec.postgres.is_none() {
+    let Some(standbys) = database.spec.standbys() else {
         return Ok(Vec::new());
-    }
+    };
     let (kind, name) = (Kind::DatabaseTier, database.name());
     let selector = format!(
         "{}={kind},{}={name}",
@@ -36,13 +37,17 @@ pub(super) async fn read(database: &Database, cluster: &Cluster) -> anyhow::Resu
     );
     let pods = forward::pods(&selector, cluster).await?;
     let node = |index: i32| {
-        let pod = DatabaseNames(name).pod(index.try_into().ok()?);
+        let number = index.try_into().ok()?;
+        let pod = match database.spec.mongodb {
+            Some(_) => mongodb::pod_name(name, number),
+            None => DatabaseNames(name).pod(number),
+        };
         match pods
             .iter()
             .find(|it| it.metadata.name.as_ref() == Some(&pod))
         {
-            Some(found) => Some(Node::new(pod, found)),
-            None => (index <= patroni::standbys(&database.spec)).then(|| Node {
+            Some(found) => Some(Node::new(pod, found, database)),
+            None => (index <= standbys).then(|| Node {
                 pod,
                 ..Node::default()
             }),
@@ -57,16 +62,21 @@ pub(super) fn ready<'a>(nodes: &'a [Node], role: &str) -> Option<&'a Node> {
 }
 
 impl Node {
-    fn new(name: String, pod: &Pod) -> Self {
+    fn new(name: String, pod: &Pod, database: &Database) -> Self {
         let label = |name: &str| pod.metadata.labels.as_ref()?.get(name).cloned();
         // The only node of an older database has no label with its role.
         let alone = label(SCOPE_LABEL).is_none().then(|| PRIMARY.to_owned());
         let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
         let mut ports = containers.flat_map(|it| it.ports.iter().flatten());
         let phase = pod.status.as_ref().and_then(|it| it.phase.as_deref());
+        let primary = database.status.primary.as_ref();
+        let role = match database.spec.mongodb {
+            Some(_) => primary.map(|it| if it.pod == name { PRIMARY } else { STANDBY }.to_owned()),
+            None => label(ROLE_LABEL).or(alone),
+        };
         Self {
             pod: name,
-            role: label(ROLE_LABEL).or(alone),
+            role,
             zone: label(orlop_plan::labels::ZONE),
             ready: forward::is_ready(pod) && pod.metadata.deletion_timestamp.is_none(),
             has_agent: phase == Some("Running")

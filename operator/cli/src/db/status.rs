@@ -152,7 +152,7 @@ fn text(database: &Database, summary: &Summary<'_>, style: Style) -> String {
     let reason = style.paint(&report.reason, Level::of(report.ready, report.stalled));
     let head = format!("{}  {reason}  {}", report.title(), report.summary);
     let mut parts = vec![format!("{head}\n{}\n", printable(&report.message))];
-    if database.spec.postgres.is_some() {
+    if database.spec.external.is_none() {
         let rows: Vec<_> = summary.nodes.iter().map(row).collect();
         parts.push(style.table(&["POD", "ROLE", "ZONE", "READY", "LAG", "FREE"], &rows));
         let line = |(label, text): (_, String)| format!("{label:<12} {}\n", printable(&text));
@@ -188,6 +188,9 @@ fn facts(database: &Database, summary: &Summary<'_>) -> Vec<(&'static str, Strin
         Some(it) if it.status => format!("True: {}", it.message),
         Some(it) => format!("False, {}: {}", it.reason, it.message),
         None if database.spec.backup.is_some() => "the operator has not reported yet".to_owned(),
+        None if database.spec.mongodb.is_some() => {
+            "False: Orlop makes no backups of MongoDB".to_owned()
+        }
         None => "False: the database has no `backup`".to_owned(),
     };
     facts.push(("protected", protected));

@@ -6,7 +6,7 @@ use orlop_contract::postgres::STANDBY;
 use orlop_crds::database_tier::Primary;
 
 use super::{Named, nodes};
-use crate::{Failure, args, cluster::Cluster, output, patroni, terminal::printable};
+use crate::{Failure, args, cluster::Cluster, output, terminal::printable};
 
 const ANNOTATION: &str = Primary::SWITCHOVER_ANNOTATION;
 
@@ -22,8 +22,13 @@ pub(crate) struct Args {
 pub(super) async fn run(args: &Args, cluster: &Cluster) -> Result<(), Failure> {
     let mut database = args.named.find(cluster).await?;
     let title = database.title();
-    if patroni::standbys(&database.spec) == 0 {
-        let message = format!("{title} has no standby: set `postgres.standbys`");
+    if database.spec.standbys() == Some(0) {
+        let field = database
+            .spec
+            .mongodb
+            .as_ref()
+            .map_or("postgres.standbys", |_| "mongodb.members");
+        let message = format!("{title} has no standby: set `{field}`");
         return Err(Failure::Unfit(message));
     }
     let hint = format!("`{}` shows the nodes", database.command("status"));

@@ -1,13 +1,16 @@
-//! Databases in a forecast: what Patroni does, and what their changes mean for clients.
+//! Databases in a forecast: what Patroni and MongoDB do, and what their changes mean for clients.
 
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::apps::v1::StatefulSetStatus;
 use orlop_crds::{DatabaseTier, Restore, database_tier::Postgres, restore::RestorePhase};
-use orlop_plan::{DatabaseNames, Kind, Object, ObjectName};
+use orlop_plan::{
+    DatabaseNames, Kind, Object, ObjectName,
+    mongodb::{Node, PrimaryView, Reading, Role},
+};
 
 use super::namespace::{self, Namespace};
-use crate::patroni::{self, FAILOVER, LEADER, SYNC};
+use crate::patroni::{FAILOVER, LEADER, SYNC};
 
 /// Starts the nodes, and elects a primary as Patroni does. Returns whether that was a switchover.
 pub(super) fn run_nodes(database: &DatabaseTier, namespace: &mut Namespace) -> bool {
@@ -34,6 +37,19 @@ pub(super) fn run_nodes(database: &DatabaseTier, namespace: &mut Namespace) -> b
         sync.insert("sync_standby".to_owned(), standbys.join(","));
     }
     is_switchover
+}
+
+/// What the primary of a MongoDB reports when the replica set has the declared members.
+pub(super) fn expected_replica_set(database: &DatabaseTier) -> Option<Reading> {
+    let primary = Node::Configured {
+        set_id: String::new(),
+        members: database.spec.mongodb.as_ref()?.members().try_into().ok()?,
+        role: Role::Primary(PrimaryView {
+            is_committed: true,
+            ..PrimaryView::default()
+        }),
+    };
+    Some(Reading::from([(0, primary)]))
 }
 
 /// Returns the pods of the nodes that run.
@@ -92,11 +108,13 @@ pub(super) fn notes(
     observed: &Namespace,
 ) -> Vec<String> {
     match (before, after) {
-        (Some(Object::DatabaseTier(old)), Some(Object::DatabaseTier(new))) => of_database(
-            patroni::standbys(&old.spec),
-            patroni::standbys(&new.spec),
-            changes,
-        ),
+        (Some(Object::DatabaseTier(old)), Some(Object::DatabaseTier(new))) => {
+            let [from, to] = [old, new].map(|it| it.spec.standbys().unwrap_or_default());
+            match new.spec.mongodb {
+                Some(_) => of_mongodb(from + 1, to + 1, changes.restart),
+                None => of_database(from, to, changes),
+            }
+        }
         (None, Some(Object::Restore(new))) => vec![of_new_restore(new, observed)],
         (Some(Object::Restore(old)), Some(Object::Restore(new)))
             if new.spec.confirmed && !old.spec.confirmed =>
@@ -137,6 +155,19 @@ fn of_database(from: i32, to: i32, changes: NodeChanges) -> Vec<String> {
     notes
         .filter_map(|(is_due, note)| is_due.then_some(note))
         .collect()
+}
+
+fn of_mongodb(from: i32, to: i32, restarts: bool) -> Vec<String> {
+    let resize = format!("the replica set goes from {from} to {to} members, one at a time");
+    let restart = match to {
+        1 => "the database is interrupted while its only member restarts",
+        _ => "the secondaries restart one by one; then the primary steps down and restarts",
+    };
+    let notes = [
+        (from != to).then_some(resize),
+        restarts.then(|| restart.to_owned()),
+    ];
+    notes.into_iter().flatten().collect()
 }
 
 fn of_new_restore(restore: &Restore, observed: &Namespace) -> String {

@@ -302,6 +302,13 @@ impl Forecast {
             let expected = cache_nodes::expected_without_shards(cache);
             observed.snapshots.replicated = expected.map(|it| answered(it, now));
         }
+        if let Some(Object::DatabaseTier(it)) = objects.get(name)
+            && let Some(reading) = database::expected_replica_set(it)
+        {
+            observed.snapshots.mongodb = Some(answered(reading, now));
+            // No member waits for the restart of another one then.
+            observed.pods.clear();
+        }
         self.requested.extend(unwatched);
         self.progress_of(name).missing = missing;
         observed

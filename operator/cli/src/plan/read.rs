@@ -119,6 +119,7 @@ pub(super) fn settings(operators: &[Deployment], namespace: &str) -> Option<Sett
         images: Images {
             edge: image("EDGE"),
             postgres: image("POSTGRES"),
+            mongodb: image("MONGODB"),
             rabbitmq: image("RABBITMQ"),
             valkey: image("VALKEY"),
             worker: image("WORKER"),

@@ -92,7 +92,7 @@ fn first_component(spec: &Value, application: &str, sentence: &str) -> Option<St
 
 /// Returns the field that usually causes this reason.
 fn field(declared: &Value, reason: Option<Reason>, sentence: &str) -> String {
-    const ENGINES: [&str; 4] = ["postgres", "valkey", "rabbitmq", "kafka"];
+    const ENGINES: [&str; 5] = ["postgres", "mongodb", "valkey", "rabbitmq", "kafka"];
     let engine = ENGINES
         .into_iter()
         .find(|engine| declared.get(engine).is_some());
@@ -127,6 +127,7 @@ fn field(declared: &Value, reason: Option<Reason>, sentence: &str) -> String {
             .next()
             .and_then(|it| it.split('`').nth(1))
         {
+            Some("backup") if engine == Some("mongodb") => of_engine(""),
             Some("backup") => ".backup".to_owned(),
             Some(field) => of_engine(&format!(".{field}")),
             None => String::new(),

@@ -7,6 +7,7 @@ mod cache_proxies;
 mod checks;
 mod denied_port;
 mod kafka;
+mod mongodb;
 mod pods;
 mod postgres;
 mod rabbitmq;

@@ -1,5 +1,7 @@
 //! Builds the flows that an object reports in its status.
 
+use std::collections::BTreeSet;
+
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use orlop_contract::address::Range;
 use orlop_crds::{
@@ -129,6 +131,19 @@ pub(crate) fn to_servers(
         flow(from.clone(), to, port)
     };
     servers(url, default).map(to_server).collect()
+}
+
+/// As [`to_servers`], for a Kafka or a MongoDB. The servers in the URL name the others, so their ports
+/// are open at all addresses.
+pub(crate) fn to_cluster(
+    from: &Peer,
+    (url, default): (&str, Option<u16>),
+    namespace: &str,
+) -> BTreeSet<Flow> {
+    let others = servers(url, default).map(|(_, port)| flow(from.clone(), Peer::Anywhere, [port]));
+    others
+        .chain(to_servers(from, (url, default), namespace))
+        .collect()
 }
 
 /// Hosts and ports of a URL. Those of databases and of Kafka can have several, with commas between them.

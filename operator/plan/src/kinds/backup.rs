@@ -114,7 +114,11 @@ impl ValidatedBackup {
         let database =
             database.ok_or_else(|| missing(format!("the database '{name}' does not exist")))?;
         let backup = database.spec.backup.as_ref().ok_or_else(|| RootCause {
-            fix: "add `backup: {}` to the database".to_owned(),
+            fix: match database.spec.mongodb {
+                Some(_) => "use `mongodump`, because Orlop makes backups only of PostgreSQL",
+                None => "add `backup: {}` to the database",
+            }
+            .to_owned(),
             ..missing(format!("the database '{name}' has no store for backups"))
         })?;
         Ok((database, backup.store.clone().unwrap_or_default()))

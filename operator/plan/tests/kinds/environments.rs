@@ -11,7 +11,7 @@ use orlop_crds::Reason;
 use orlop_plan::{Kind, labels};
 use serde_json::{Value, json};
 
-use self::world::World;
+pub(crate) use self::world::World;
 
 fn environment(name: &str, spec: &Value) -> Value {
     json!({"kind": "Environment", "metadata": {"name": name}, "spec": spec})

@@ -16,6 +16,7 @@ mod environments;
 mod jobs;
 #[path = "../simulator/api_server/merge.rs"]
 mod merge;
+mod mongodb;
 mod nginx_config;
 mod pass;
 mod platform;

@@ -239,6 +239,7 @@ impl ReleasedCluster {
                 let reading = self.brokers.get_mut(tier_of(&source.host)).unwrap();
                 execute(reading, action);
             }
+            Action::MongoDb(task) => panic!("no released commit has a MongoDB: {task:?}"),
             Action::Kafka(task) => panic!("no release has Kafka: {task:?}"),
             Action::Replicated(task) => panic!("no release has this mode: {}", task.action),
             Action::Postgres(task) => panic!("a database gets the command {}", task.path),

@@ -54,6 +54,7 @@ pub(crate) fn describe(request: &Request) -> String {
         Request::Delete { name, uid, .. } => format!("delete {name} ({uid})"),
         Request::Command(Action::Postgres(task)) => task.path.to_owned(),
         Request::Command(Action::Kafka(task)) => format!("declare {}", task.declare.topic),
+        Request::Command(Action::MongoDb(task)) => format!("{:?}", task.command),
         Request::Command(Action::RabbitMq(task)) => task.action.to_string(),
         Request::Command(Action::Valkey(task)) => task.action.to_string(),
         Request::Command(Action::Replicated(task)) => task.action.to_string(),

@@ -609,3 +609,21 @@ spec:
     proxy: {tls: {secretName: certificate, plaintext: Allow}}
   - {name: managed, external: {secretName: access}}
   - {name: one-zone, valkey: {}, zoneMajority: Allow}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: AppPlatform
+metadata: {name: documents}
+spec:
+  databases:
+  - name: reviews
+    mongodb:
+      image: registry.example/shop/mongo:8.0
+      members: 3
+      storage: 8Gi
+      storageClassName: fast
+      resources: {requests: {cpu: 100m}, limits: {memory: 1Gi}}
+  - name: drafts
+    mongodb:
+      resources: {requests: {memory: 1Gi}, limits: {cpu: 1}}
+  - name: archive
+    external: {secretName: elsewhere, engine: MongoDB}

@@ -115,6 +115,7 @@ spec:
   - {name: cache, cache: {name: shop-cache}}
   - {name: mq, broker: {name: shop-mq}}
   - {name: log, kafka: {name: shop-log}}
+  - {name: reviews, mongodb: {name: shop-reviews}}
 ---
 apiVersion: orlop.dev/v1alpha1
 kind: AppService

@@ -68,3 +68,27 @@ spec:
         region: eu-west-1
         secretName: bucket-keys
     resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: DatabaseTier
+metadata: {name: documents}
+spec:
+  mongodb:
+    image: registry.example/shop/mongo:8.0
+    members: 3
+    storage: 8Gi
+    storageClassName: fast
+    resources: {requests: {cpu: 100m}, limits: {memory: 1Gi}}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: DatabaseTier
+metadata: {name: few-documents}
+spec:
+  mongodb:
+    resources: {requests: {memory: 1Gi}, limits: {cpu: 1}}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: DatabaseTier
+metadata: {name: documents-elsewhere}
+spec:
+  external: {secretName: elsewhere, engine: MongoDB}

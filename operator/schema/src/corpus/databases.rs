@@ -19,6 +19,30 @@ pub(super) fn external<'a>(pointer: &str, field: &'a str) -> Vec<Relation<'a>> {
     .collect()
 }
 
+/// For a seed with `mongodb`.
+pub(super) fn mongodb() -> Vec<Relation<'static>> {
+    [
+        ("/spec/backup", json!({}), Some("spec")),
+        ("/spec/postgres", json!({}), Some("spec")),
+        (
+            "/spec/mongodb/members",
+            json!(2),
+            Some("spec.mongodb.members"),
+        ),
+        ("/spec/deletion", json!("Delete"), None),
+    ]
+    .into_iter()
+    .map(|(pointer, value, refused_at)| {
+        edit(
+            &format!("a MongoDB with {pointer}"),
+            pointer,
+            value,
+            refused_at,
+        )
+    })
+    .collect()
+}
+
 pub(super) fn store<'a>(pointer: &str, field: &'a str) -> Vec<Relation<'a>> {
     let s3 = json!({"bucket": "backups", "secretName": "bucket-keys"});
     let both = json!({"volume": {}, "s3": s3});

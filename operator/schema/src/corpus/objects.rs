@@ -53,6 +53,7 @@ pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
             relations.extend(of_seed(2, databases::external("/spec", "spec")));
             let store = databases::store("/spec/backup/store", "spec.backup.store");
             relations.extend(of_seed(3, store));
+            relations.extend(of_seed(5, databases::mongodb()));
         }
         "Environment" => {
             relations.extend(of_seed(0, name_lengths(52)));

@@ -14,7 +14,7 @@ const ENABLED: [&str; 4] = [
 ];
 
 /// Files that register or read metrics, and the prefixes that they add to the names.
-const SOURCES: [(&str, &[&str]); 17] = [
+const SOURCES: [(&str, &[&str]); 18] = [
     (
         "operator/controller/src/metrics.rs",
         &["", "controller_runtime_", "workqueue_"],
@@ -25,6 +25,10 @@ const SOURCES: [(&str, &[&str]); 17] = [
     (
         "operator/controller/src/protocols/rabbitmq/metrics.rs",
         &["rabbitmq_detailed_"],
+    ),
+    (
+        "operator/controller/src/protocols/mongodb/statistics.rs",
+        &["orlop_mongodb_"],
     ),
     (
         "operator/controller/src/protocols/postgres/statistics.rs",
@@ -88,7 +92,11 @@ fn exists(metric: &str) -> bool {
     let names = [metric, family, without(family, &["_seconds", "_bytes"])];
     SOURCES.iter().any(|(file, prefixes)| {
         // The operator builds the name of `orlop_postgres_up` from that of the server.
-        let source = read(file).replace("{server}", "postgres");
+        let server = metric
+            .split('_')
+            .nth(1)
+            .filter(|it| ["mongodb", "postgres"].contains(it));
+        let source = read(file).replace("{server}", server.unwrap_or_default());
         let code = source.split("#[cfg(test)]").next().unwrap();
         let is_named = |prefix: &&str| {
             let mut names = names.iter().filter_map(|name| name.strip_prefix(prefix));

@@ -55,7 +55,10 @@ async fn every_panel_has_data_and_no_alert_fires_while_the_shop_is_used_and_rele
             "/spec/databases/0/postgres/standbys",
             json!(1),
         )?;
-        let manifest = with(manifest, "/spec/databases/0/backup", json!({}))?;
+        let mut manifest = with(manifest, "/spec/databases/0/backup", json!({}))?;
+        let databases = manifest["spec"]["databases"].as_array_mut();
+        let mongodb = fixture("ledger-mongodb")?["spec"]["databases"][0].take();
+        databases.context("the shop has no database")?.push(mongodb);
         namespace.start(&manifest).await?;
         let shop = Shop::open(namespace).await?;
         let (chart, prometheus) = monitor(namespace, LONG_RELEASE_SECS).await?;

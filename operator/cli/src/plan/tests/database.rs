@@ -125,3 +125,25 @@ fn a_restore_is_announced_when_it_is_new_and_when_it_is_confirmed() {
     let deleted = "the data that this Restore has replaced is deleted";
     assert_notes(&plan(&namespace, &restore), &[deleted]);
 }
+
+#[test]
+fn a_mongodb_is_resized_and_restarted_and_keeps_its_volumes() {
+    let mongodb = |members: i32, image: &str| {
+        alone(
+            "DatabaseTier",
+            &json!({"mongodb": {"members": members, "image": image}}),
+        )
+    };
+    for (from, to, image, change, note) in [
+        (1, 3, "mongo:1", Change::Scaled, "from 1 to 3 members"),
+        (5, 3, "mongo:1", Change::Scaled, "from 5 to 3 members"),
+        (3, 3, "mongo:2", Change::Restarted, "the primary steps down"),
+        (1, 1, "mongo:2", Change::Restarted, "is interrupted"),
+    ] {
+        let document = plan(&running(&mongodb(from, "mongo:1")), &mongodb(to, image));
+        let database = component(&document, "alone");
+        assert_eq!(database.change, change);
+        assert_eq!(database.data.destroyed, [""; 0]);
+        assert!(database.notes[0].contains(note), "{:?}", database.notes);
+    }
+}

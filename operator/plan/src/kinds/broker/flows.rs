@@ -1,7 +1,5 @@
 //! The connections of a broker's pods, and those of its clients.
 
-use std::collections::BTreeSet;
-
 use orlop_contract::{
     kafka::{AGENT_PORT, AGENT_ROLE, CLIENT_PORT},
     queue::{AMQP_PORT, MANAGEMENT_PORT, PROMETHEUS_PORT},
@@ -43,21 +41,13 @@ pub(super) fn of(broker: &ValidatedBroker, observed: &Observed) -> Vec<Flow> {
         ],
         (Engine::Kafka(_), None) => {
             let mut all = vec![flow(Peer::Operator, agent, [AGENT_PORT])];
-            all.extend(to_kafka(&Peer::Clients, tier, observed));
-            all.extend(to_kafka(&agent.into(), tier, observed));
+            let url = entry(tier, "uri", observed).unwrap_or_default();
+            for from in [Peer::Clients, agent.into()] {
+                all.extend(flows::to_cluster(&from, (&url, None), &tier.namespace));
+            }
             all
         }
     }
-}
-
-/// The first servers of a Kafka name the others, so their ports are open at all addresses.
-fn to_kafka(from: &Peer, tier: &Tier, observed: &Observed) -> BTreeSet<Flow> {
-    let url = entry(tier, "uri", observed).unwrap_or_default();
-    let servers = flows::servers(&url, None);
-    let others = servers.map(|(_, port)| flow(from.clone(), Peer::Anywhere, [port]));
-    others
-        .chain(flows::to_servers(from, (&url, None), &tier.namespace))
-        .collect()
 }
 
 fn entry(tier: &Tier, key: &str, observed: &Observed) -> Option<String> {

@@ -1,6 +1,6 @@
 //! BrokerTier: RabbitMQ with its queues, or Kafka with its topics.
 //!
-//! Each engine has a module. They share `nodes` for the pods that Orlop runs, and
+//! Each engine has a module. They share `nodes` for the restarts of their pods, and
 //! `counts` and `window` for numbers of messages.
 
 mod counts;

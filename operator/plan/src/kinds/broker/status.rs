@@ -6,12 +6,12 @@ use orlop_crds::{BindingReference, BrokerTierStatus, Reason, RootCause, broker_t
 
 use super::{
     counts::{self, Counts},
-    nodes::{Nodes, ready_since},
     validate::{Hosting, ValidatedBroker},
 };
 use crate::{
     Observed, ReadFailure, Readiness, Report, Snapshot,
     engine::{ANSWER_AGE_MAX, next_while_starting, present_reason, soon},
+    kinds::tier::nodes::{Nodes, ready_since},
     kube::diagnosis::{self, Cause},
 };
 

@@ -4,20 +4,23 @@ use std::{collections::BTreeSet, time::Duration};
 
 use orlop_contract::{kafka, queue::ATTEMPTS_MAX};
 use orlop_crds::{
-    BrokerTier, Quantity,
+    BrokerTier,
     broker_tier::{DeadLetter, Kafka, Queue, RabbitMq, Topic},
-    pod::{Amounts, PodOptions, Resources},
+    pod::PodOptions,
 };
 
 use super::{
     kafka::{DeclaredKafka, SCHEME},
-    nodes::Nodes,
+    nodes::WORD,
     rabbitmq::topology::DeclaredQueue,
 };
 use crate::{
     Invalid, Settings,
-    engine::validation::{bounded, image},
-    kinds::tier::{Rendering, Storage, Tier, Volumes, older_default},
+    engine::validation::bounded,
+    kinds::tier::{
+        Storage, Tier,
+        nodes::{NodeSettings, Nodes, Recorded},
+    },
 };
 
 /// A validated BrokerTier.
@@ -50,20 +53,6 @@ impl ValidatedBroker {
             Hosting::External { .. } => None,
         }
     }
-}
-
-const DEFAULT_CPU: &str = "100m";
-
-/// The settings of an engine's nodes in the spec, and their defaults.
-struct NodeSettings<'a> {
-    /// Path of the engine in the spec.
-    field: &'static str,
-    image: (Option<&'a String>, &'a str),
-    count: (i32, &'static [u8]),
-    storage: (Option<&'a Quantity>, &'static str),
-    class: Option<&'a String>,
-    resources: Option<&'a Resources>,
-    default_memory: &'static str,
 }
 
 /// Repeats the checks of the schema whose violation would do harm. An object may have been stored
@@ -130,8 +119,9 @@ fn of_rabbitmq<'a>(
 ) -> Result<(Engine, NodeSettings<'a>), Invalid> {
     let nodes = NodeSettings {
         field: "spec.rabbitmq",
+        word: WORD,
         image: (rabbitmq.image.as_ref(), &settings.images.rabbitmq),
-        count: (rabbitmq.nodes(), &[1, 3, 5]),
+        count: ("nodes", rabbitmq.nodes(), &[1, 3, 5]),
         storage: (rabbitmq.storage.as_ref(), RabbitMq::DEFAULT_STORAGE),
         class: rabbitmq.storage_class_name.as_ref(),
         resources: rabbitmq.resources.as_ref(),
@@ -147,8 +137,9 @@ fn of_kafka<'a>(
 ) -> Result<(Engine, NodeSettings<'a>), Invalid> {
     let nodes = NodeSettings {
         field: "spec.kafka",
+        word: WORD,
         image: (kafka.image.as_ref(), &settings.images.kafka),
-        count: (kafka.nodes(), &[1, 3]),
+        count: ("nodes", kafka.nodes(), &[1, 3]),
         storage: (kafka.storage.as_ref(), Kafka::DEFAULT_STORAGE),
         class: kafka.storage_class_name.as_ref(),
         resources: kafka.resources.as_ref(),
@@ -172,42 +163,14 @@ fn nodes(
     declared: &NodeSettings<'_>,
     settings: &Settings,
 ) -> Result<Nodes, Invalid> {
-    let field = |name: &str| format!("{}.{name}", declared.field);
-    let (count, allowed) = declared.count;
-    let Some(wanted) = u8::try_from(count).ok().filter(|it| allowed.contains(it)) else {
-        let message = format!("must be one of {allowed:?}");
-        return Err(Invalid::new(field("nodes"), message));
-    };
-    let image = image(&field("image"), declared.image.0, declared.image.1)?;
     let status = object.status.as_ref();
-    let recorded = status.and_then(|status| status.effective.as_ref());
-    let volumes = Volumes::new(
-        declared.storage.0,
-        &Quantity::new(declared.storage.1),
-        declared.class,
-        recorded.map(|it| Storage::new(&it.storage, it.storage_class_name.as_ref())),
-    );
-    let default_memory = Quantity::new(declared.default_memory);
-    let resources = declared.resources.cloned();
-    let resources = resources.unwrap_or_else(|| default_resources(&default_memory));
-    let memory = memory(&resources).unwrap_or(default_memory);
-    Ok(Nodes {
-        tier: tier.clone(),
-        existing_image: recorded
-            .filter(|_| declared.image.0.is_none())
-            .and_then(|recorded| older_default(&recorded.image, &image)),
-        image,
-        default_image: declared.image.1.to_owned(),
-        rendering: Rendering::NEWEST,
-        wanted,
-        recorded_members: recorded.map(|_| members(object)),
-        disk: bytes(volumes.size(), &field("storage"))?,
-        volumes,
-        memory: bytes(&memory, &field("resources"))?,
-        resources,
-        pods: object.spec.pods.clone(),
-        cluster_domain: settings.cluster_domain.clone(),
-    })
+    let effective = status.and_then(|status| status.effective.as_ref());
+    let recorded = effective.map(|it| Recorded {
+        image: &it.image,
+        storage: Storage::new(&it.storage, it.storage_class_name.as_ref()),
+        members: members(object),
+    });
+    declared.validate(tier, recorded, &object.spec.pods, settings)
 }
 
 /// Number of nodes that the status of a RabbitMQ records.
@@ -278,27 +241,4 @@ fn declared(queue: &Queue, field: &str) -> Result<DeclaredQueue, Invalid> {
         max_backoff: duration(retry.max_backoff()),
         keep_dead_letters: duration(DeadLetter::keep(queue.dead_letter.as_ref())),
     })
-}
-
-fn default_resources(memory: &Quantity) -> Resources {
-    let memory = Some(memory.clone());
-    Resources {
-        requests: Some(Amounts {
-            cpu: Some(Quantity::new(DEFAULT_CPU)),
-            memory: memory.clone(),
-        }),
-        limits: Some(Amounts { cpu: None, memory }),
-    }
-}
-
-/// Memory limit of a node, or else its memory request.
-fn memory(resources: &Resources) -> Option<Quantity> {
-    let memory = |amounts: &Option<Amounts>| amounts.as_ref()?.memory.clone();
-    memory(&resources.limits).or_else(|| memory(&resources.requests))
-}
-
-fn bytes(quantity: &Quantity, field: &str) -> Result<u64, Invalid> {
-    quantity
-        .units()
-        .ok_or_else(|| Invalid::new(field, "must be an amount of bytes"))
 }

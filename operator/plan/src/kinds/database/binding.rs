@@ -15,7 +15,7 @@ use crate::{
 pub(super) const BINDING: &str = "binding";
 /// Variable with the address for reads.
 pub(crate) const READ_URL: &str = "READ_URL";
-pub(super) const READ_URI: &str = "read-uri";
+pub(crate) const READ_URI: &str = "read-uri";
 const POOLED_URI: &str = "pooled-uri";
 
 /// Variables without their prefix, and their entries in the binding.

@@ -1,4 +1,4 @@
-//! The connections of a database's pods, and those of its clients.
+//! The connections of the pods of a PostgreSQL, and those of its clients.
 
 use orlop_contract::{
     HEALTH_PORT,

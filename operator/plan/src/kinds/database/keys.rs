@@ -1,5 +1,5 @@
 //! The Secret with which the pods of a database recognise each other: a certificate with its own
-//! authority, and the passwords of the standbys and of the agents.
+//! authority, and for PostgreSQL the passwords of the standbys and of the agents.
 //!
 //! Its entries are generated once. If it is deleted, the pods restart with new ones.
 
@@ -17,6 +17,9 @@ use crate::{
     kinds::tier::{Tier, credentials},
 };
 
+/// Key of the certificate together with its private key, which MongoDB needs in one file.
+pub(super) const IDENTITY: &str = "tls.pem";
+
 const OF_CERTIFICATE: [&str; 3] = [AUTHORITY, CERTIFICATE, PRIVATE_KEY];
 
 #[derive(Clone)]
@@ -33,6 +36,30 @@ impl Keys {
             let generated = || credentials::generate(&observed.entropy, owner, key);
             (key, stored(&name, key, observed).unwrap_or_else(generated))
         });
+        let mut keys = Self::with_certificate(name, observed);
+        keys.entries.extend(passwords);
+        keys
+    }
+
+    /// The same for a MongoDB, which needs no passwords.
+    pub(super) fn with_identity(name: String, observed: &Observed) -> Self {
+        let mut keys = Self::with_certificate(name, observed);
+        let parts = keys
+            .entries
+            .get(CERTIFICATE)
+            .zip(keys.entries.get(PRIVATE_KEY));
+        let identity = parts.map(|(certificate, key)| (IDENTITY, format!("{certificate}{key}")));
+        keys.entries.extend(identity);
+        keys
+    }
+
+    /// The certificate of the authority, and [`IDENTITY`]. `None` until the Secret `name` is stored.
+    pub(super) fn stored_identity(name: &str, observed: &Observed) -> Option<(String, Password)> {
+        let identity = Password::new(stored(name, IDENTITY, observed)?);
+        Some((stored(name, AUTHORITY, observed)?, identity))
+    }
+
+    fn with_certificate(name: String, observed: &Observed) -> Self {
         let certificate = match &observed.certificate {
             Some(new) => [&new.authority, &new.certificate, new.key.reveal()]
                 .map(|text| Some(text.to_owned())),
@@ -41,7 +68,7 @@ impl Keys {
         let certificate = OF_CERTIFICATE.into_iter().zip(certificate);
         let certificate = certificate.filter_map(|(key, text)| Some((key, text?)));
         Self {
-            entries: certificate.chain(passwords).collect(),
+            entries: certificate.collect(),
             name,
         }
     }

@@ -1,4 +1,5 @@
-//! DatabaseTier: PostgreSQL with its standbys and backups, or the binding of an external database.
+//! DatabaseTier: PostgreSQL with its standbys and backups, MongoDB, or the binding of an external
+//! database. MongoDB has the module `mongodb`, and the others are about PostgreSQL.
 //!
 //! Each node is a StatefulSet with one pod, in which `orlop-postgres-agent` runs PostgreSQL. With
 //! standbys, Patroni elects the primary. A backup server beside the nodes archives the log and makes
@@ -14,6 +15,7 @@ mod external;
 pub(crate) mod flows;
 pub(crate) mod keys;
 mod login;
+pub mod mongodb;
 mod names;
 mod nodes;
 mod pass;
@@ -31,7 +33,7 @@ mod validate;
 use jiff::Timestamp;
 use orlop_crds::{DatabaseTier, DatabaseTierStatus, environment::Rules};
 
-pub(crate) use self::binding::READ_URL;
+pub(crate) use self::binding::{READ_URI, READ_URL};
 use self::{
     backups::Backups,
     keys::Keys,
@@ -70,7 +72,10 @@ impl Reconcile for DatabaseTier {
         let (tier, names) = (&database.tier, Names(&database.tier.name));
         let mut secrets = vec![tier.object_name(binding::BINDING), names.variables()];
         match &database.engine {
-            Engine::External { secret_name } => secrets.push(secret_name.clone()),
+            Engine::External { secret_name, .. } => secrets.push(secret_name.clone()),
+            Engine::MongoDb(_) => {
+                secrets.extend([tier.object_name(build::AUTH), mongodb::keys_name(tier)]);
+            }
             Engine::Postgres(postgres) => {
                 let own = [build::AUTH, entry_point::STATEMENTS];
                 secrets.extend(own.map(|part| tier.object_name(part)));
@@ -83,6 +88,9 @@ impl Reconcile for DatabaseTier {
     }
 
     fn configuration(database: &ValidatedDatabase, observed: &Observed) -> Vec<ObjectName> {
+        if let Engine::MongoDb(mongodb) = &database.engine {
+            return mongodb.nodes.claims(observed);
+        }
         let Some(pass) = database.pass(observed) else {
             return Vec::new();
         };
@@ -95,6 +103,9 @@ impl Reconcile for DatabaseTier {
     }
 
     fn needs_certificate(database: &ValidatedDatabase, observed: &Observed) -> Option<Vec<String>> {
+        if let Engine::MongoDb(mongodb) = &database.engine {
+            return mongodb::missing_certificate(&mongodb.nodes, observed);
+        }
         let pass = database.pass(observed)?;
         let (tier, names) = (pass.tier, pass.names());
         let services = [tier.name.clone(), names.read(), names.backup()];
@@ -107,6 +118,12 @@ impl Reconcile for DatabaseTier {
     }
 
     fn sources(database: &ValidatedDatabase, observed: &Observed) -> Sources {
+        if let Engine::MongoDb(mongodb) = &database.engine {
+            return Sources {
+                mongodb: mongodb::source(&mongodb.nodes, observed),
+                ..Sources::default()
+            };
+        }
         let pass = database.pass(observed);
         let pass = pass.filter(|pass| runner::agent_image(*pass).is_some());
         let source = pass.map(|pass| {
@@ -131,7 +148,14 @@ impl Reconcile for DatabaseTier {
     ) -> Report<DatabaseTierStatus> {
         let tier = &database.tier;
         let mut report = match &database.engine {
-            Engine::External { secret_name } => {
+            Engine::MongoDb(mongodb) => return mongodb::plan(mongodb, recorded, observed, now),
+            Engine::External {
+                secret_name,
+                is_mongodb: true,
+            } => {
+                return mongodb::external::plan(tier, secret_name, recorded, observed);
+            }
+            Engine::External { secret_name, .. } => {
                 external::plan(tier, secret_name, recorded, observed)
             }
             Engine::Postgres(postgres) => {

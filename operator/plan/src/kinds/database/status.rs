@@ -58,7 +58,7 @@ impl View<'_> {
             binding: Some(BindingReference::of(&pass.tier.name)),
             effective: Some(EffectiveDatabase {
                 image: image.to_owned(),
-                version: postgres.version,
+                version: Some(postgres.version),
                 storage: reached.size,
                 storage_class_name: reached.class,
                 deletion: pass.tier.deletion,

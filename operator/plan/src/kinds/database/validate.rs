@@ -11,7 +11,11 @@ use orlop_crds::{
     pod::{PodOptions, Resources},
 };
 
-use super::{Names, pass::Pass};
+use super::{
+    Names,
+    mongodb::{self, ValidatedMongoDb},
+    pass::Pass,
+};
 use crate::{
     Invalid, Observed, Settings,
     engine::validation,
@@ -52,7 +56,7 @@ pub struct ValidatedDatabase {
 }
 
 impl ValidatedDatabase {
-    /// `None` for an external database.
+    /// `None` unless it is a PostgreSQL that Orlop runs.
     pub(super) fn pass<'a>(&'a self, observed: &'a Observed) -> Option<Pass<'a>> {
         match &self.engine {
             Engine::Postgres(postgres) => Some(Pass {
@@ -60,7 +64,7 @@ impl ValidatedDatabase {
                 postgres,
                 observed,
             }),
-            Engine::External { .. } => None,
+            Engine::MongoDb(_) | Engine::External { .. } => None,
         }
     }
 }
@@ -68,10 +72,12 @@ impl ValidatedDatabase {
 #[derive(Clone, Debug)]
 pub(super) enum Engine {
     Postgres(Box<ValidatedPostgres>),
+    MongoDb(Box<ValidatedMongoDb>),
     /// A database outside Orlop.
     External {
         /// Secret with its binding.
         secret_name: String,
+        is_mongodb: bool,
     },
 }
 
@@ -133,23 +139,54 @@ pub(super) fn validate(
 ) -> Result<ValidatedDatabase, Invalid> {
     let spec = &object.spec;
     let tier = Tier::new("DatabaseTier", &object.metadata, spec.deletion())?;
-    let status = object.status.as_ref();
-    let has_data = status.is_some_and(|status| status.effective.is_some());
-    let engine = match (&spec.postgres, &spec.external) {
-        (Some(declared), None) => Engine::Postgres(Box::new(postgres(object, declared, settings)?)),
-        (None, Some(external)) if !has_data => Engine::External {
-            secret_name: external.secret_name.clone(),
-        },
-        (None, Some(_)) => {
-            let message = "must not replace `postgres`, whose data would be left behind; create another database";
-            return Err(Invalid::new("spec.external", message));
+    let (field, engine) = match (&spec.postgres, &spec.mongodb, &spec.external) {
+        (Some(declared), None, None) => (
+            "postgres",
+            Engine::Postgres(Box::new(postgres(object, declared, settings)?)),
+        ),
+        (None, Some(declared), None) => {
+            let validated = mongodb::validate(object, declared, &tier, settings)?;
+            ("mongodb", Engine::MongoDb(Box::new(validated)))
+        }
+        (None, None, Some(external)) => {
+            let (secret_name, is_mongodb) = (external.secret_name.clone(), spec.is_mongodb());
+            (
+                "external",
+                Engine::External {
+                    secret_name,
+                    is_mongodb,
+                },
+            )
         }
         _ => {
-            let message = "must have exactly one of `postgres`, `external`";
+            let message = "must have exactly one of `postgres`, `mongodb`, `external`";
             return Err(Invalid::new("spec", message));
         }
     };
+    if let Some(former) = object
+        .status
+        .as_ref()
+        .and_then(engine_with_data)
+        .filter(|it| *it != field)
+    {
+        let message = format!(
+            "must not replace `{former}`, whose data would be left behind; create another database"
+        );
+        return Err(Invalid::new(format!("spec.{field}"), message));
+    }
     Ok(ValidatedDatabase { tier, engine })
+}
+
+/// Field of the engine that Orlop has started for this database.
+fn engine_with_data(status: &DatabaseTierStatus) -> Option<&'static str> {
+    let is_mongodb = status
+        .endpoint
+        .as_ref()
+        .is_some_and(|it| it.starts_with(mongodb::SCHEME));
+    status
+        .effective
+        .as_ref()
+        .map(|_| if is_mongodb { "mongodb" } else { "postgres" })
 }
 
 fn postgres(
@@ -171,14 +208,14 @@ fn postgres(
     let recorded = object.status.clone().unwrap_or_default();
     // Values of the existing database. They stay when the defaults change.
     let fixed = recorded.effective.as_ref();
-    let version = match (version, fixed) {
-        (Some(version), Some(fixed)) if *version != fixed.version => {
-            let fixed = fixed.version.as_str();
+    let version = match (version, fixed.and_then(|it| it.version)) {
+        (Some(version), Some(fixed)) if *version != fixed => {
+            let fixed = fixed.as_str();
             let message =
                 format!("must stay '{fixed}': it cannot be changed once the database exists");
             return Err(Invalid::new("spec.postgres.version", message));
         }
-        (_, Some(fixed)) => fixed.version,
+        (_, Some(fixed)) => fixed,
         (_, None) => declared.version(),
     };
     let volumes = Volumes::new(

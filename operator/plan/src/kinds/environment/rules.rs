@@ -6,7 +6,6 @@ use orlop_crds::{
     AppServiceSpec, BrokerTierSpec,
     broker_tier::{Kafka, RabbitMq},
     cache_tier::Valkey,
-    database_tier::Postgres,
     environment::Rules,
     pod::{Claim, CpuScale},
 };
@@ -40,14 +39,14 @@ pub(crate) fn broken_rules(object: &Object, rules: &Rules) -> Vec<String> {
             let replicas = it.spec.valkey.as_ref().map(Valkey::replicas_per_shard);
             ("replicasPerShard", rules.min_cache_replicas, replicas)
         }
-        Object::DatabaseTier(it) => {
-            let standbys = |it: &Postgres| it.standbys.unwrap_or(Postgres::DEFAULT_STANDBYS);
-            (
-                "standbys",
-                rules.min_standbys,
-                it.spec.postgres.as_ref().map(standbys),
-            )
-        }
+        Object::DatabaseTier(it) => match &it.spec.mongodb {
+            Some(mongodb) => (
+                "members",
+                rules.min_standbys.map(|it| it + 1),
+                Some(mongodb.members()),
+            ),
+            None => ("standbys", rules.min_standbys, it.spec.standbys()),
+        },
         _ => ("", None, None),
     };
     let too_few = least.zip(count).filter(|(least, count)| count < least);
@@ -56,10 +55,15 @@ pub(crate) fn broken_rules(object: &Object, rules: &Rules) -> Vec<String> {
     }));
     if let Object::DatabaseTier(it) = object
         && rules.backup
-        && it.spec.postgres.is_some()
+        && it.spec.external.is_none()
         && it.spec.backup.is_none()
     {
-        broken.push(format!("{name} must have `backup`"));
+        let remark = it
+            .spec
+            .mongodb
+            .as_ref()
+            .map_or("", |_| ", which only PostgreSQL can have");
+        broken.push(format!("{name} must have `backup`{remark}"));
     }
     if !rules.registries.is_empty() {
         match object.to_value() {

@@ -170,10 +170,13 @@ pub(super) fn used_object(platform: &ValidatedPlatform, component: &str) -> Use 
     };
     let mut brokers = platform.spec.brokers.iter();
     let is_kafka = brokers.any(|it| it.name == component && it.spec.kafka.is_some());
+    let mut databases = platform.spec.databases.iter();
+    let is_mongodb = databases.any(|it| it.name == component && it.spec.is_mongodb());
     Use {
         name: component.to_owned(),
         service: reference(Kind::AppService),
-        database: reference(Kind::DatabaseTier),
+        database: reference(Kind::DatabaseTier).filter(|_| !is_mongodb),
+        mongodb: reference(Kind::DatabaseTier).filter(|_| is_mongodb),
         cache: reference(Kind::CacheTier),
         broker: reference(Kind::BrokerTier).filter(|_| !is_kafka),
         kafka: reference(Kind::BrokerTier).filter(|_| is_kafka),

@@ -6,7 +6,7 @@
 
 use orlop_crds::{
     AppServiceSpec, BrokerTierSpec, DatabaseTierSpec,
-    database_tier::Store,
+    database_tier::{MongoDb, Store},
     environment::{Defaults, InheritedValue},
 };
 use serde_json::{Value, json};
@@ -148,6 +148,9 @@ impl Heir {
     }
 
     fn database(&mut self, spec: &mut DatabaseTierSpec) {
+        if let Some(mongodb) = &mut spec.mongodb {
+            self.mongodb(mongodb);
+        }
         let Some(postgres) = &mut spec.postgres else {
             return;
         };
@@ -167,6 +170,17 @@ impl Heir {
         self.fixed(field, place, !self.has("backup"));
         if store.is_some() {
             spec.backup.get_or_insert_default().store = store;
+        }
+    }
+
+    /// The default is a number of standbys. It is noted as such, and rounded up to a number of members.
+    fn mongodb(&mut self, mongodb: &mut MongoDb) {
+        self.class("mongodb.storageClassName", &mut mongodb.storage_class_name);
+        if mongodb.members.is_none() {
+            let mut standbys = None;
+            let field: Field<'_, _> = ("mongodb.members", &mut standbys, |it| &mut it.standbys);
+            self.take(field, |it| members(*it).to_string(), Option::max);
+            mongodb.members = standbys.map(members);
         }
     }
 
@@ -221,6 +235,15 @@ impl Heir {
         let is_default = *field == default;
         self.values
             .extend(field.as_ref().map(|it| (path, text(it), is_default)));
+    }
+}
+
+/// Smallest MongoDB with this number of copies beside the primary, or else the largest one.
+fn members(standbys: i32) -> i32 {
+    match standbys {
+        ..=0 => 1,
+        1 | 2 => 3,
+        _ => 5,
     }
 }
 

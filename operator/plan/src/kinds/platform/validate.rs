@@ -256,6 +256,11 @@ fn references(spec: &AppPlatformSpec, components: &[(&str, Kind)]) -> Result<(),
     for api in &spec.apis {
         let field = |name: &str| format!("apis[{}].{name}", api.name);
         exists(field("database"), &api.api.database, &[Kind::DatabaseTier])?;
+        let mut databases = spec.databases.iter();
+        if databases.any(|it| it.name == api.api.database && it.spec.is_mongodb()) {
+            let message = "must name a PostgreSQL and not a MongoDB, because an API stores its types in tables";
+            return Err(invalid(&field("database"), message));
+        }
         if let Some(cache) = &api.api.cache {
             exists(field("cache"), cache, &[Kind::CacheTier])?;
         }

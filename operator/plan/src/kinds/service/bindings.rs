@@ -3,6 +3,8 @@
 //! The address of a service and the name of a tier's binding follow from their names, so rendering
 //! a pod reads nothing. The kubelet waits for a binding that does not exist yet.
 
+use std::collections::BTreeMap;
+
 use k8s_openapi::api::core::v1::{
     EnvFromSource, EnvVar, SecretEnvSource, SecretVolumeSource, Volume, VolumeMount,
 };
@@ -20,7 +22,7 @@ use crate::{
     Invalid, Kind, ObjectName, Observed,
     kinds::{
         broker::kafka,
-        database::{Names, READ_URL},
+        database::{Names, READ_URI, READ_URL, mongodb},
     },
     kube::pods::{self, variable as value},
     program::Bindings,
@@ -63,17 +65,23 @@ pub(crate) fn of_uses(uses: &[Use], namespace: &str, cluster_domain: &str) -> Bi
         }),
         ..Volume::default()
     };
-    let mount = |bound: Bound<'_>| VolumeMount {
-        name: bound.volume(),
-        mount_path: format!("{ROOT}/{}", bound.name),
+    let mount = |(mount_path, name)| VolumeMount {
+        name,
+        mount_path,
         read_only: Some(true),
         ..VolumeMount::default()
     };
+    let paths = bound(uses).map(|it| (format!("{ROOT}/{}", it.name), it.volume()));
+    // A database that is used under two names has one such directory.
+    let of_mongodb = bound(uses).filter(|it| it.kind == DataService::MongoDb);
+    let of_mongodb: BTreeMap<_, _> = of_mongodb
+        .map(|it| (mongodb::directory(it.tier), it.volume()))
+        .collect();
     Bindings {
         env: env(uses, namespace, cluster_domain),
         env_from: single_values(uses),
         volumes: bound(uses).map(volume).collect(),
-        mounts: bound(uses).map(mount).collect(),
+        mounts: paths.chain(of_mongodb).map(mount).collect(),
     }
 }
 
@@ -107,7 +115,9 @@ fn prefix(name: &str) -> String {
 pub(crate) fn object_name(target: UseTarget<'_>) -> ObjectName {
     match target {
         UseTarget::Service(name) => ObjectName::new(Kind::AppService, name),
-        UseTarget::Database(name) => ObjectName::new(Kind::DatabaseTier, name),
+        UseTarget::Database(name) | UseTarget::MongoDb(name) => {
+            ObjectName::new(Kind::DatabaseTier, name)
+        }
         UseTarget::Cache(name) => ObjectName::new(Kind::CacheTier, name),
         UseTarget::Broker(name) | UseTarget::Kafka(name) => ObjectName::new(Kind::BrokerTier, name),
     }
@@ -137,7 +147,7 @@ fn of_api(api: &Api) -> Vec<EnvVar> {
     let mut env = Vec::new();
     for target in targets_of_api(api) {
         match target {
-            UseTarget::Service(_) => {}
+            UseTarget::Service(_) | UseTarget::MongoDb(_) => {}
             UseTarget::Database(name) => {
                 env.push(secret(contract::DATABASE_URL, name, URI));
                 let variables = Names(name).variables();
@@ -175,20 +185,27 @@ pub(crate) fn of_rabbitmq(tier: &str) -> Vec<EnvVar> {
     vec![secret(contract::AMQP_URL, tier, URI), authority]
 }
 
-/// A used broker whose engine is not the one that the spec expects. Its binding has other keys.
+/// A used broker or database whose engine is not the one that the spec expects. Its binding has other
+/// keys, or an address for other drivers.
 pub(crate) fn wrong_engine<'a>(
     targets: impl IntoIterator<Item = UseTarget<'a>>,
     observed: &Observed,
 ) -> Option<Invalid> {
+    let is_kafka = |name| Some(observed.broker(name)?.spec.kafka.is_some());
+    let is_mongodb = |name| Some(observed.database(name)?.spec.is_mongodb());
     targets.into_iter().find_map(|target| {
-        let (name, expects_kafka, instead) = match target {
-            UseTarget::Broker(name) => (name, false, "Kafka: use `kafka` or `topic`"),
-            UseTarget::Kafka(name) => (name, true, "RabbitMQ: use `broker`, `rabbitmq` or `queue`"),
+        let instead = match target {
+            UseTarget::Broker(name) if is_kafka(name)? => "Kafka: use `kafka` or `topic`",
+            UseTarget::Kafka(name) if !is_kafka(name)? => "RabbitMQ: use `broker`, `rabbitmq` or `queue`",
+            UseTarget::Database(name) if is_mongodb(name)? => {
+                "MongoDB: use `uses[].mongodb`; an API needs PostgreSQL, because it stores its types in tables"
+            }
+            UseTarget::MongoDb(name) if !is_mongodb(name)? => "PostgreSQL: use `database`",
             _ => return None,
         };
-        let message = format!("must refer to BrokerTier '{name}' as what it is, a {instead}");
-        let is_wrong = observed.broker(name)?.spec.kafka.is_some() != expects_kafka;
-        is_wrong.then(|| Invalid::new("spec", message))
+        let ObjectName { kind, name } = object_name(target);
+        let message = format!("must refer to {kind} '{name}' as what it is, a {instead}");
+        Some(Invalid::new("spec", message))
     })
 }
 
@@ -202,6 +219,7 @@ fn env(uses: &[Use], namespace: &str, cluster_domain: &str) -> Vec<EnvVar> {
     let bound: Vec<_> = bound(uses).collect();
     for kind in [
         DataService::Database,
+        DataService::MongoDb,
         DataService::Cache,
         DataService::Broker,
         DataService::Kafka,
@@ -245,6 +263,10 @@ fn named(used: &Use, target: UseTarget<'_>, host: impl Fn(&str) -> String) -> Ve
         UseTarget::Database(tier) | UseTarget::Cache(tier) | UseTarget::Broker(tier) => {
             vec![secret(&name("URL"), tier, URI)]
         }
+        UseTarget::MongoDb(tier) => vec![
+            secret(&name("URL"), tier, URI),
+            secret(&name(READ_URL), tier, READ_URI),
+        ],
         UseTarget::Kafka(tier) => kafka::variables(&prefix, tier),
     }
 }
@@ -269,6 +291,7 @@ impl Bound<'_> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum DataService {
     Database,
+    MongoDb,
     Cache,
     Broker,
     Kafka,
@@ -281,6 +304,12 @@ impl DataService {
             Self::Database => "DATABASE_URL",
             Self::Cache => "REDIS_URL",
             Self::Broker => "AMQP_URL",
+            Self::MongoDb => {
+                return vec![
+                    secret("MONGODB_URI", tier, URI),
+                    secret("MONGODB_READ_URI", tier, READ_URI),
+                ];
+            }
             Self::Kafka => return kafka::variables("KAFKA", tier),
         };
         vec![secret(url, tier, URI)]
@@ -292,6 +321,7 @@ fn bound(uses: &[Use]) -> impl Iterator<Item = Bound<'_>> {
         let (kind, tier) = match used.target()? {
             UseTarget::Service(_) => return None,
             UseTarget::Database(tier) => (DataService::Database, tier),
+            UseTarget::MongoDb(tier) => (DataService::MongoDb, tier),
             UseTarget::Cache(tier) => (DataService::Cache, tier),
             UseTarget::Broker(tier) => (DataService::Broker, tier),
             UseTarget::Kafka(tier) => (DataService::Kafka, tier),

@@ -3,10 +3,11 @@
 pub(crate) mod credentials;
 pub(crate) mod external;
 pub(crate) mod names;
-mod node;
+pub(crate) mod nodes;
 mod rendering;
 pub(crate) mod restarts;
 mod services;
+mod stateful_set;
 mod volumes;
 
 use std::collections::BTreeMap;
@@ -15,9 +16,9 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use orlop_crds::{Reason, RootCause, tier::DeletionPolicy};
 
 pub(crate) use credentials::{Credential, Credentials, binding};
-pub(crate) use node::{DataNodes, Mounted};
 pub(crate) use rendering::{Rendering, choose, older_default};
 pub(crate) use services::{headless, service};
+pub(crate) use stateful_set::{DataNodes, Mounted};
 pub(crate) use volumes::{Storage, Volumes};
 
 use crate::{

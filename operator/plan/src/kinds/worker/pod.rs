@@ -116,6 +116,7 @@ fn own_bindings(pool: &ValidatedPool, own: &OwnConsumer) -> Bindings {
         database: None,
         cache: None,
         broker: reference.clone().filter(|_| pool.group.is_none()),
+        mongodb: None,
         kafka: reference.filter(|_| pool.group.is_some()),
         port: None,
     };

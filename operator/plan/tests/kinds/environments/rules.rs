@@ -53,6 +53,14 @@ fn each_broken_rule_is_named_and_nothing_is_created() {
             "shop-db must have `backup`",
         ),
         (
+            json!({"databases": [{"name": "db", "mongodb": {}}]}),
+            "`members` of DatabaseTier/shop-db must be at least 2",
+        ),
+        (
+            json!({"databases": [{"name": "db", "mongodb": {"members": 3}}]}),
+            "`backup`, which only PostgreSQL can have",
+        ),
+        (
             json!({"caches": [{"name": "c", "valkey": {}}]}),
             "`replicasPerShard` of CacheTier/shop-c",
         ),

@@ -17,7 +17,7 @@ pub(super) const NAMESPACE: &str = "coast";
 const ROUNDS_MAX: usize = 40;
 
 #[derive(Clone, Default)]
-pub(super) struct World {
+pub(crate) struct World {
     objects: BTreeMap<ObjectName, Object>,
     /// Pods beside those of the Deployments.
     pub(super) further_pods: Vec<Pod>,
@@ -29,20 +29,20 @@ pub(super) struct World {
 
 impl World {
     /// With the Environment `live`, which has the namespace and these settings.
-    pub(super) fn with_environment(settings: &Value) -> Self {
+    pub(crate) fn with_environment(settings: &Value) -> Self {
         let mut world = Self::default();
         world.set_environment(settings);
         world
     }
 
-    pub(super) fn set_environment(&mut self, settings: &Value) {
+    pub(crate) fn set_environment(&mut self, settings: &Value) {
         let mut spec = settings.clone();
         spec["namespaces"] = json!([NAMESPACE]);
         self.apply(&super::environment("live", &spec));
     }
 
     /// Declares the AppPlatform `shop`.
-    pub(super) fn set_application(&mut self, spec: &Value) {
+    pub(crate) fn set_application(&mut self, spec: &Value) {
         self.declare("AppPlatform", "shop", spec);
     }
 
@@ -82,7 +82,7 @@ impl World {
     }
 
     /// Null if it does not exist.
-    pub(super) fn get(&self, kind: Kind, name: &str) -> Value {
+    pub(crate) fn get(&self, kind: Kind, name: &str) -> Value {
         let object = self.objects.get(&ObjectName::new(kind, name));
         object.map_or(Value::Null, |it| it.to_value().unwrap())
     }
@@ -91,7 +91,7 @@ impl World {
         self.objects.get_mut(&ObjectName::new(kind, name)).unwrap()
     }
 
-    pub(super) fn names(&self, kind: Kind) -> Vec<String> {
+    pub(crate) fn names(&self, kind: Kind) -> Vec<String> {
         let names = self.objects.keys().filter(|it| it.kind == kind);
         names.map(|it| it.name.clone()).collect()
     }
@@ -121,7 +121,7 @@ impl World {
         self.condition(kind, name, ConditionType::Ready).0
     }
 
-    pub(super) fn message(&self, kind: Kind, name: &str) -> String {
+    pub(crate) fn message(&self, kind: Kind, name: &str) -> String {
         self.condition(kind, name, ConditionType::Ready).1
     }
 

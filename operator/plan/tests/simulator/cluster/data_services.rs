@@ -89,6 +89,7 @@ impl DataServices {
         match action {
             Action::Postgres(task) => panic!("a database without backups gets {}", task.path),
             Action::Replicated(task) => panic!("all its caches have shards: {}", task.action),
+            Action::MongoDb(task) => panic!("this model has no MongoDB: {task:?}"),
             Action::Kafka(task) => panic!("this model has no Kafka: {task:?}"),
             Action::RabbitMq(task) => {
                 let RabbitMqTask { source, action } = &**task;

@@ -32,6 +32,8 @@ impl Polls {
             denied_port: _,
             // All brokers of the simulator are RabbitMQ.
             kafka: _,
+            // All its databases are PostgreSQL. `tests/kinds/mongodb` has a replica set with faults.
+            mongodb: _,
             // Its caches have shards, and its clients send no commands.
             replicated: _,
             cache_proxies: _,

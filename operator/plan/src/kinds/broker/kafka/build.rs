@@ -13,8 +13,9 @@ use sha2::{Digest as _, Sha256};
 use crate::{
     Object, Observed,
     kinds::{
-        broker::{auth_name, nodes::Nodes},
+        broker::auth_name,
         tier::external::Entries,
+        tier::nodes::Nodes,
         tier::{self, Credentials, DataNodes, Mounted},
     },
     kube::pods::{from_secret, variable},

@@ -18,7 +18,6 @@ pub(crate) use self::{binding::variables, build::ROLE as NODE_ROLE};
 use super::{
     auth_name,
     counts::Counts,
-    nodes::Nodes,
     status::Pass,
     validate::{Hosting, ValidatedBroker},
 };
@@ -29,7 +28,7 @@ use crate::{
     kinds::tier::external::{self, Entries},
     kinds::{
         service,
-        tier::{self, Credential, Credentials, credentials::text},
+        tier::{self, Credential, Credentials, credentials::text, nodes::Nodes},
     },
 };
 
@@ -149,7 +148,11 @@ fn writes(
     ];
     if let Some(nodes) = nodes {
         objects.extend(build::objects(nodes, credentials, observed));
-        objects.extend(replication.map(|it| nodes.budget(nodes.wanted, build::ROLE, it).into()));
+        objects.extend(replication.map(|it| {
+            nodes
+                .budget(nodes.wanted, build::ROLE, it == Replication::Complete)
+                .into()
+        }));
     }
     // With the random token, the fingerprint does not reveal a weak password.
     let config = fingerprint(&json!([entries, credentials.get(TOKEN_KEY)]));

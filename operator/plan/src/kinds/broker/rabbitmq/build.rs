@@ -20,7 +20,7 @@ use super::{
 use crate::{
     Object, Observed,
     kinds::{
-        broker::nodes::Nodes,
+        tier::nodes::Nodes,
         tier::{self, Credential, Credentials, DataNodes, Mounted},
     },
     kube::{

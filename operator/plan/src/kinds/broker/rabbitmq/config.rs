@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use super::reading::{Permission, User};
-use crate::kinds::{broker::nodes::Nodes, tier::Rendering};
+use crate::kinds::tier::{Rendering, nodes::Nodes};
 
 /// Mount path of the [configuration files](files).
 pub(super) const CONFIG_PATH: &str = "/etc/orlop/rabbitmq";

@@ -18,10 +18,7 @@ use super::{
     action::{Action, Member},
     reading::{BrokerReading, Cluster, Placement},
 };
-use crate::kinds::{
-    broker::{nodes::Nodes, status::Pass},
-    tier::Volumes,
-};
+use crate::kinds::{broker::status::Pass, tier::Volumes, tier::nodes::Nodes};
 
 /// Most changes of members in one pass. Each takes a moment, and a broker may have a thousand queues.
 const CHANGES_MAX: usize = 32;

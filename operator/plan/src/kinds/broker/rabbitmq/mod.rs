@@ -26,12 +26,13 @@ use self::{
 use super::{
     auth_name,
     counts::Counts,
-    nodes::{self, Nodes},
+    nodes,
     status::Pass,
     validate::{self, Hosting, ValidatedBroker},
 };
 use crate::{
     Kind, Object, ObjectName, Observed, Password, RabbitMqSource, RabbitMqTask, Report, Writes,
+    kinds::tier::nodes::Nodes,
     kinds::{
         service,
         tier::{self, credentials::text},
@@ -187,7 +188,11 @@ fn writes(
         _ => false,
     };
     let mut objects = builder.objects(members.count - u8::from(is_gone));
-    objects.extend(replication.map(|it| nodes.budget(members.count, None, it).into()));
+    objects.extend(replication.map(|it| {
+        nodes
+            .budget(members.count, None, it == Replication::Complete)
+            .into()
+    }));
     // A Job that has succeeded is deleted. It runs again if it is still due, such as after its node
     // has joined the cluster again.
     let jobs = pass.observed.jobs();

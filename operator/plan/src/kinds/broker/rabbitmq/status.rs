@@ -11,7 +11,10 @@ use super::{
 };
 use crate::{
     ReadFailure, Readiness,
-    kinds::broker::{auth_name, counts::Counts, nodes::Nodes, status::Pass},
+    kinds::{
+        broker::{auth_name, counts::Counts, status::Pass},
+        tier::nodes::Nodes,
+    },
     program::job,
 };
 

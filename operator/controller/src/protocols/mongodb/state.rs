@@ -1,0 +1,134 @@
+//! Reads what a node knows about the replica set.
+
+use bson::{DateTime, doc, oid::ObjectId};
+use orlop_plan::mongodb::{Node, PrimaryView, Role, USER};
+use serde::{Deserialize, de::IgnoredAny};
+
+use super::connection::{Connection, Error};
+
+pub(super) const PRIMARY: i32 = 1;
+pub(super) const SECONDARY: i32 = 2;
+/// An idle primary writes every 10 s, so a healthy secondary can seem that far behind for a moment.
+const LAG_MILLIS_MAX: i64 = 15_000;
+
+/// Answer of `replSetGetStatus`.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Status {
+    pub(super) my_state: i32,
+    #[serde(default)]
+    pub(super) term: i64,
+    #[serde(default)]
+    too_stale: bool,
+    members: Vec<Member>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Member {
+    #[serde(rename = "_id")]
+    id: u8,
+    state: i32,
+    /// Time of the last change that it has applied.
+    optime_date: Option<DateTime>,
+    election_date: Option<DateTime>,
+}
+
+/// Answer of `replSetGetConfig`.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Configured<T> {
+    pub(super) config: T,
+    #[serde(default)]
+    commitment_status: bool,
+}
+
+#[derive(Deserialize)]
+struct Config {
+    version: i64,
+    members: Vec<IgnoredAny>,
+    settings: Settings,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Settings {
+    replica_set_id: ObjectId,
+}
+
+/// Answer of `usersInfo`.
+#[derive(Deserialize)]
+pub(super) struct Users {
+    pub(super) users: Vec<User>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct User {
+    custom_data: Option<CustomData>,
+}
+
+#[derive(Deserialize)]
+struct CustomData {
+    credentials: Option<String>,
+}
+
+pub(super) async fn read(connection: &mut Connection) -> Result<Node, Error> {
+    let status = match connection.ask::<Status>(doc! {"replSetGetStatus": 1}).await {
+        Err(error) if error.is("NotYetInitialized") => return Ok(Node::Empty),
+        Err(error) if error.is("InvalidReplicaSetConfig") => None,
+        status => Some(status?),
+    };
+    // Only a primary accepts the question whether the configuration is committed.
+    let is_primary = status.as_ref().is_some_and(|it| it.my_state == PRIMARY);
+    let question = doc! {"replSetGetConfig": 1, "commitmentStatus": is_primary};
+    let Configured::<Config> {
+        config,
+        commitment_status,
+    } = connection.ask(question).await?;
+    let role = match status {
+        None => Role::Removed,
+        Some(status) if is_primary => {
+            let Users { mut users } = connection.ask(doc! {"usersInfo": USER}).await?;
+            let elected = status.primary().and_then(|it| it.election_date);
+            let followers = status.members.iter().filter(|it| {
+                it.state == SECONDARY
+                    && status
+                        .lag_millis(it.id)
+                        .is_some_and(|it| it <= LAG_MILLIS_MAX)
+            });
+            Role::Primary(PrimaryView {
+                term: status.term,
+                since: elected
+                    .map(DateTime::try_to_rfc3339_string)
+                    .transpose()?
+                    .unwrap_or_default(),
+                version: config.version,
+                is_committed: commitment_status,
+                followers: followers.map(|it| it.id).collect(),
+                credentials: users.pop().and_then(|it| it.custom_data?.credentials),
+            })
+        }
+        Some(status) if status.too_stale => Role::TooStale,
+        Some(status) if status.my_state == SECONDARY => Role::Secondary,
+        Some(_) => Role::Joining,
+    };
+    Ok(Node::Configured {
+        set_id: config.settings.replica_set_id.to_hex(),
+        members: config.members.len().try_into().unwrap_or(u8::MAX),
+        role,
+    })
+}
+
+impl Status {
+    /// How far a member is behind the primary. `None` if this node knows no primary.
+    pub(super) fn lag_millis(&self, id: u8) -> Option<i64> {
+        let applied = |member: &Member| Some(member.optime_date?.timestamp_millis());
+        let member = self.members.iter().find(|it| it.id == id)?;
+        Some((applied(self.primary()?)? - applied(member)?).max(0))
+    }
+
+    fn primary(&self) -> Option<&Member> {
+        self.members.iter().find(|it| it.state == PRIMARY)
+    }
+}
