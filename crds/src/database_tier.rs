@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::{
     backups::{Backups, BackupsStatus, RestoreDrill, S3Store, Store, VolumeStore},
-    mongodb::MongoDb,
+    mongodb::{KeyField, MongoDb, ShardedCollection, ShardingStatus},
 };
 use crate::{
     Quantity,
@@ -256,6 +256,9 @@ crate::status! {
         /// The node that accepts writes, or did so last. Absent until the database has started.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub primary: Option<Primary>,
+        /// State of a MongoDB with `shards`. Absent until the binding has the address of the routers.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub sharding: Option<ShardingStatus>,
         /// Content of the store. Absent without a backup.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub backup: Option<BackupsStatus>,

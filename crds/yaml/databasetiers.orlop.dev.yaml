@@ -251,9 +251,54 @@ spec:
               mongodb:
                 description: MongoDB that Orlop runs.
                 properties:
+                  collections:
+                    description: |-
+                      Collections that are spread over the shards. Any other one is on a single shard. A collection
+                      that leaves the list stays spread. Default: none.
+                    items:
+                      description: Collection with its shard key.
+                      properties:
+                        database:
+                          description: "Database with the collection. Default: app."
+                          maxLength: 63
+                          minLength: 1
+                          pattern: ^[-A-Za-z0-9._]+$
+                          type: string
+                        key:
+                          description: Fields whose values choose the shard of a document. They cannot be changed.
+                          items:
+                            description: Field of a shard key.
+                            properties:
+                              field:
+                                description: Name of the field, with dots for a nested one.
+                                maxLength: 120
+                                minLength: 1
+                                pattern: ^[-A-Za-z0-9._]+$
+                                type: string
+                              hashed:
+                                description: "Whether a hash replaces the value, which spreads growing values evenly. Default: false."
+                                type: boolean
+                            required:
+                            - field
+                            type: object
+                          maxItems: 8
+                          minItems: 1
+                          type: array
+                        name:
+                          description: Name of the collection.
+                          maxLength: 120
+                          minLength: 1
+                          pattern: ^[-A-Za-z0-9._]+$
+                          type: string
+                      required:
+                      - key
+                      - name
+                      type: object
+                    maxItems: 64
+                    type: array
                   image:
                     description: |-
-                      Container image with `mongod` of version 8.0. Default: the official image, in the version of
+                      Container image with `mongod` and `mongos` of version 8.0. Default: the official image, in the version of
                       the last restart.
                     maxLength: 512
                     minLength: 1
@@ -261,7 +306,7 @@ spec:
                     type: string
                   members:
                     description: |-
-                      Number of members: 1, 3 or 5. Three survive the loss of one zone. It can change in both
+                      Number of members of each replica set: 1, 3 or 5. Three survive the loss of one zone. It can change in both
                       directions while the database runs. Default: 1.
                     format: int32
                     maximum: 5.0
@@ -307,6 +352,14 @@ spec:
                       rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                     - message: "`requests.memory` must be less than or equal to `limits.memory`"
                       rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                  shards:
+                    description: |-
+                      Number of replica sets that share the data, behind routers. It can change in both directions.
+                      Setting it first changes the address, which releases the clients. Default: no routers.
+                    format: int32
+                    maximum: 16.0
+                    minimum: 1.0
+                    type: integer
                   storage:
                     description: "Size of each member's volume. It can grow if the storage class allows it. Default: 4Gi."
                     maxLength: 20
@@ -325,6 +378,11 @@ spec:
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                     type: string
                 type: object
+                x-kubernetes-validations:
+                - message: "`collections` needs `shards`"
+                  rule: has(self.shards) || !has(self.collections)
+                - message: "`shards` cannot be removed, because the clients use the routers; set it to 1"
+                  rule: has(self.shards) || !has(oldSelf.shards)
               nodeSelector:
                 additionalProperties:
                   maxLength: 63
@@ -880,6 +938,32 @@ spec:
                 - node
                 - step
                 - uid
+                type: object
+              sharding:
+                description: >-
+                  State of a MongoDB with `shards`. Absent until the binding has the address of
+                  the routers.
+                properties:
+                  converted:
+                    description: Whether the binding has had the address of a replica set before.
+                    type: boolean
+                  primaries:
+                    description: Pods of the primaries of the config servers and of the shards.
+                    items:
+                      type: string
+                    type: array
+                  remaining:
+                    description: >-
+                      Chunks, collections and databases that still have to leave the shard that is
+                      being removed.
+                    format: int64
+                    type: integer
+                  shards:
+                    description: Number of the shards that the routers use.
+                    format: int32
+                    type: integer
+                required:
+                - shards
                 type: object
               summary:
                 description: Number of ready parts and of all parts, for example `3/3`.

@@ -66,7 +66,7 @@ pub(crate) const VERB: Verb = Verb {
             ),
             (
                 "documents",
-                "MongoDB with twenty kills, a cut zone, other sizes and lost volumes",
+                "MongoDB with twenty kills, a cut zone, lost volumes, and more and fewer shards",
             ),
             (
                 "environments",

@@ -213,10 +213,10 @@
       {{ $labels.application }} in namespace {{ $labels.namespace }}.
 
 # The operator also reports a database without pods, and the nodes of PostgreSQL also report without the
-# operator. A member of MongoDB that does not answer has only the metric `up`.
+# operator. A member of MongoDB that does not answer has only the metric `up`, and `set` is its shard.
 - alert: OrlopPrimaryMissing
   expr: |-
-    max by (namespace, application, component) (
+    max by (namespace, application, component, set) (
       orlop_postgres_up{${operator}, ${watched}} or orlop_database_primary{job="orlop-database", ${watched}}
       or orlop_mongodb_primary{${operator}, ${watched}} or orlop_mongodb_up{${operator}, ${watched}}
     ) == 0

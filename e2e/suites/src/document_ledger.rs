@@ -28,6 +28,8 @@ pub struct DocumentReport {
     /// Pod of the primary, as the driver knows it.
     primary: Option<String>,
     pause_millis: u64,
+    /// Start and end of the numbers of the entries that are acknowledged without a gap.
+    ids: (u64, u64),
 }
 
 /// How the database differs from the record of the ledger.
@@ -72,6 +74,14 @@ impl DocumentLedger {
     /// When the ledger does not answer.
     pub async fn report(&self) -> Result<DocumentReport> {
         self.ask(Request::get("/report")).await
+    }
+
+    /// Number of the shards that have accounts.
+    ///
+    /// # Errors
+    /// When the ledger does not answer.
+    pub async fn shards(&self) -> Result<u8> {
+        self.ask(Request::get("/shards")).await
     }
 
     /// Waits until further inserts and transfers are acknowledged. Returns the longest time without an
@@ -122,12 +132,31 @@ impl DocumentLedger {
     /// # Errors
     /// When a write is lost.
     pub async fn nothing_is_lost(&self) -> Result<DocumentReport> {
+        self.audit("/audit", true).await
+    }
+
+    /// The same without the change stream, which MongoDB may end when a shard is removed. It also checks
+    /// the entries of an earlier ledger.
+    ///
+    /// # Errors
+    /// When a write is lost.
+    pub async fn nothing_is_lost_after(
+        &self,
+        earlier: Option<&DocumentReport>,
+    ) -> Result<DocumentReport> {
+        let (from, to) = earlier.map_or((0, 0), |it| it.ids);
+        self.audit(&format!("/audit?from={from}&to={to}"), false)
+            .await
+    }
+
+    async fn audit(&self, path: &str, needs_stream: bool) -> Result<DocumentReport> {
         eventually_intact(WAIT_MAX, "every acknowledged write is stored", async || {
-            let audit: Audit = self.ask(Request::post("/audit")).await?;
+            let audit: Audit = self.ask(Request::post(path)).await?;
             let report = self.report().await?;
             let is_whole = audit.balance == 0 && audit.moved >= report.transfers;
+            let is_streamed = audit.not_streamed == 0 || !needs_stream;
             ensure!(
-                is_whole && (audit.lost, audit.not_streamed) == (0, 0),
+                is_whole && is_streamed && audit.lost == 0,
                 "{audit:?} after {report:?}"
             );
             Ok(report)

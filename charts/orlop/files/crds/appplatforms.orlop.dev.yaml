@@ -2483,6 +2483,43 @@ spec:
                     mongodb:
                       description: See `databasetiers.spec.mongodb`.
                       properties:
+                        collections:
+                          items:
+                            description: Collection with its shard key.
+                            properties:
+                              database:
+                                maxLength: 63
+                                minLength: 1
+                                pattern: ^[-A-Za-z0-9._]+$
+                                type: string
+                              key:
+                                items:
+                                  description: Field of a shard key.
+                                  properties:
+                                    field:
+                                      maxLength: 120
+                                      minLength: 1
+                                      pattern: ^[-A-Za-z0-9._]+$
+                                      type: string
+                                    hashed:
+                                      type: boolean
+                                  required:
+                                  - field
+                                  type: object
+                                maxItems: 8
+                                minItems: 1
+                                type: array
+                              name:
+                                maxLength: 120
+                                minLength: 1
+                                pattern: ^[-A-Za-z0-9._]+$
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          maxItems: 64
+                          type: array
                         image:
                           maxLength: 512
                           minLength: 1
@@ -2530,6 +2567,11 @@ spec:
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                           - message: "`requests.memory` must be less than or equal to `limits.memory`"
                             rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                        shards:
+                          format: int32
+                          maximum: 16.0
+                          minimum: 1.0
+                          type: integer
                         storage:
                           maxLength: 20
                           minimum: 0.0
@@ -2546,6 +2588,11 @@ spec:
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           type: string
                       type: object
+                      x-kubernetes-validations:
+                      - message: "`collections` needs `shards`"
+                        rule: has(self.shards) || !has(self.collections)
+                      - message: "`shards` cannot be removed, because the clients use the routers; set it to 1"
+                        rule: has(self.shards) || !has(oldSelf.shards)
                     name:
                       description: |-
                         Name of the component, unique in the application. Its DatabaseTier has the name

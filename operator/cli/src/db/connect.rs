@@ -7,7 +7,7 @@ use std::{
 use anyhow::{Context as _, anyhow};
 use orlop_contract::postgres::{DATABASE, PORT, PRIMARY, STANDBY, USER, USER_PASSWORD};
 use orlop_crds::BindingReference;
-use orlop_plan::mongodb;
+use orlop_plan::mongodb::{self, Part};
 use tokio::{
     net::{TcpListener, TcpStream},
     process::Command,
@@ -204,12 +204,21 @@ impl Tunnel {
     }
 
     async fn pod(&self) -> anyhow::Result<String> {
-        let nodes = nodes::read(&self.database, &self.cluster).await?;
-        let standby = nodes::ready(&nodes, STANDBY).filter(|_| self.is_read);
-        let node = standby.or_else(|| nodes::ready(&nodes, PRIMARY));
+        let mut nodes = nodes::read(&self.database, &self.cluster).await?;
+        let node = if self.database.status.sharding.is_some() {
+            nodes::ready(&nodes, nodes::ROUTER)
+        } else {
+            // The config servers and further shards of a MongoDB may be starting already.
+            let first = (0..mongodb::NODES_MAX)
+                .map(|it| mongodb::pod_name(self.database.name(), Part::Shard(0), it));
+            let first: Vec<_> = first.collect();
+            nodes.retain(|it| self.database.spec.mongodb.is_none() || first.contains(&it.pod));
+            let standby = nodes::ready(&nodes, STANDBY).filter(|_| self.is_read);
+            standby.or_else(|| nodes::ready(&nodes, PRIMARY))
+        };
         node.map(|node| node.pod.clone()).with_context(|| {
             let (title, status) = (self.database.title(), self.database.command("status"));
-            format!("{title} has no ready primary: `{status}` shows the nodes")
+            format!("{title} has no ready primary or router: `{status}` shows the nodes")
         })
     }
 }

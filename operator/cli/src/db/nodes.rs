@@ -6,12 +6,18 @@ use orlop_contract::{
     HEALTH_PORT,
     postgres::{PRIMARY, ROLE_LABEL, SCOPE_LABEL, STANDBY},
 };
-use orlop_crds::database_tier::Postgres;
-use orlop_plan::{DatabaseNames, Kind, labels, mongodb};
+use orlop_crds::database_tier::{MongoDb, Postgres};
+use orlop_plan::{
+    DatabaseNames, Kind, labels,
+    mongodb::{self, Part},
+};
 use serde::Serialize;
 
 use super::Database;
 use crate::{cluster::Cluster, forward};
+
+/// Role of a `mongos`.
+pub(super) const ROUTER: &str = "router";
 
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Node {
@@ -36,24 +42,41 @@ pub(super) async fn read(database: &Database, cluster: &Cluster) -> anyhow::Resu
         labels::OWNER_NAME
     );
     let pods = forward::pods(&selector, cluster).await?;
-    let node = |index: i32| {
-        let number = index.try_into().ok()?;
-        let pod = match database.spec.mongodb {
-            Some(_) => mongodb::pod_name(name, number),
-            None => DatabaseNames(name).pod(number),
-        };
-        match pods
-            .iter()
-            .find(|it| it.metadata.name.as_ref() == Some(&pod))
-        {
-            Some(found) => Some(Node::new(pod, found, database)),
-            None => (index <= standbys).then(|| Node {
-                pod,
-                ..Node::default()
-            }),
-        }
+    let node = |(pod, is_declared): (String, bool)| match pods
+        .iter()
+        .find(|it| it.metadata.name.as_ref() == Some(&pod))
+    {
+        Some(found) => Some(Node::new(pod, found, database)),
+        None => is_declared.then(|| Node {
+            pod,
+            ..Node::default()
+        }),
     };
-    Ok((0..=Postgres::STANDBYS_MAX).filter_map(node).collect())
+    Ok(possible(database, standbys)
+        .into_iter()
+        .filter_map(node)
+        .collect())
+}
+
+/// Names of the pods that the database can have, each with whether the spec asks for it.
+fn possible(database: &Database, standbys: i32) -> Vec<(String, bool)> {
+    let name = database.name();
+    let Some(declared) = &database.spec.mongodb else {
+        let indices = (0..=Postgres::STANDBYS_MAX).filter_map(|it| u8::try_from(it).ok());
+        return indices
+            .map(|it| (DatabaseNames(name).pod(it), i32::from(it) <= standbys))
+            .collect();
+    };
+    let wanted = mongodb::parts(declared.shards.and_then(|it| it.try_into().ok()));
+    let parts = mongodb::parts(Some(MongoDb::SHARDS_MAX)).into_iter();
+    let nodes = parts.flat_map(|part| (0..mongodb::NODES_MAX).map(move |index| (part, index)));
+    let pod = |(part, index)| {
+        let is_declared = wanted.contains(&part)
+            && i32::from(index) <= standbys
+            && (part != Part::Routers || index < mongodb::SEEDS_MAX);
+        (mongodb::pod_name(name, part, index), is_declared)
+    };
+    nodes.map(pod).collect()
 }
 
 pub(super) fn ready<'a>(nodes: &'a [Node], role: &str) -> Option<&'a Node> {
@@ -69,9 +92,17 @@ impl Node {
         let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
         let mut ports = containers.flat_map(|it| it.ports.iter().flatten());
         let phase = pod.status.as_ref().and_then(|it| it.phase.as_deref());
-        let primary = database.status.primary.as_ref();
         let role = match database.spec.mongodb {
-            Some(_) => primary.map(|it| if it.pod == name { PRIMARY } else { STANDBY }.to_owned()),
+            Some(_) if label(ROLE_LABEL) == Some(Part::Routers.name()) => Some(ROUTER.to_owned()),
+            Some(_) => {
+                let (first, sharding) = (&database.status.primary, &database.status.sharding);
+                let mut primaries = sharding.iter().flat_map(|it| &it.primaries);
+                let is_primary = primaries.any(|it| *it == name)
+                    || first.as_ref().is_some_and(|it| it.pod == name);
+                first
+                    .as_ref()
+                    .map(|_| if is_primary { PRIMARY } else { STANDBY }.to_owned())
+            }
             None => label(ROLE_LABEL).or(alone),
         };
         Self {

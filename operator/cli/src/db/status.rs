@@ -10,7 +10,7 @@ use orlop_contract::{
 };
 use orlop_crds::{
     CommonStatus as _, ConditionType,
-    database_tier::{BackupsStatus, OldData, RestoreRecord, RestoreStep},
+    database_tier::{BackupsStatus, OldData, RestoreRecord, RestoreStep, ShardingStatus},
 };
 use serde::Serialize;
 use tokio::task::JoinSet;
@@ -48,6 +48,8 @@ struct Summary<'a> {
     message: &'a str,
     endpoint: &'a str,
     nodes: Vec<MeasuredNode>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sharding: Option<&'a ShardingStatus>,
     backup: Option<&'a BackupsStatus>,
     data_protected: Option<Protection<'a>>,
     /// The running restore.
@@ -135,6 +137,7 @@ impl<'a> Summary<'a> {
             message: &report.message,
             endpoint: &report.endpoint,
             nodes: nodes.into_iter().map(measured).collect(),
+            sharding: status.sharding.as_ref(),
             backup: status.backup.as_ref(),
             data_protected: protected.map(|condition| Protection {
                 status: condition.status == "True",
@@ -177,6 +180,15 @@ fn row(measured: &MeasuredNode) -> Vec<Cell> {
 /// Backups and restores, each line with its label.
 fn facts(database: &Database, summary: &Summary<'_>) -> Vec<(&'static str, String)> {
     let mut facts = Vec::new();
+    if let Some(sharding) = summary.sharding {
+        let leaving = sharding
+            .remaining
+            .map(|it| format!(", of which the last has {it} parts left to move"));
+        facts.push((
+            "shards",
+            format!("{}{}", sharding.shards, leaving.unwrap_or_default()),
+        ));
+    }
     if let Some(backup) = summary.backup {
         let (last, from) = (&backup.last, backup.reachable_from.0);
         let until = backup.reachable_until.as_ref();

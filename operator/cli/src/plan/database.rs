@@ -3,10 +3,14 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::apps::v1::StatefulSetStatus;
-use orlop_crds::{DatabaseTier, Restore, database_tier::Postgres, restore::RestorePhase};
+use orlop_crds::{
+    DatabaseTier, Restore,
+    database_tier::{MongoDb, Postgres, ShardingStatus},
+    restore::RestorePhase,
+};
 use orlop_plan::{
     DatabaseNames, Kind, Object, ObjectName,
-    mongodb::{Node, PrimaryView, Reading, Role},
+    mongodb::{self, Cluster, Node, PrimaryView, Reading, Role},
 };
 
 use super::namespace::{self, Namespace};
@@ -39,17 +43,48 @@ pub(super) fn run_nodes(database: &DatabaseTier, namespace: &mut Namespace) -> b
     is_switchover
 }
 
-/// What the primary of a MongoDB reports when the replica set has the declared members.
-pub(super) fn expected_replica_set(database: &DatabaseTier) -> Option<Reading> {
+/// Lets the routers of a replica set that gets `shards` become ready, so that its clients are released.
+pub(super) fn convert(database: &mut DatabaseTier) {
+    let has_shards = database
+        .spec
+        .mongodb
+        .as_ref()
+        .is_some_and(|it| it.shards.is_some());
+    if let Some(status) = database
+        .status
+        .as_mut()
+        .filter(|it| has_shards && it.endpoint.is_some())
+    {
+        status.sharding.get_or_insert(ShardingStatus {
+            converted: true,
+            ..ShardingStatus::default()
+        });
+    }
+}
+
+/// What a MongoDB reports when it has the declared members and shards.
+pub(super) fn expected_mongodb(database: &DatabaseTier) -> Option<Reading> {
+    let declared = database.spec.mongodb.as_ref()?;
     let primary = Node::Configured {
         set_id: String::new(),
-        members: database.spec.mongodb.as_ref()?.members().try_into().ok()?,
+        members: declared.members().try_into().ok()?,
         role: Role::Primary(PrimaryView {
             is_committed: true,
             ..PrimaryView::default()
         }),
     };
-    Some(Reading::from([(0, primary)]))
+    let shards = declared.shards.and_then(|it| it.try_into().ok());
+    let sets = mongodb::parts(shards)
+        .into_iter()
+        .map(|part| (part, [(0, primary.clone())].into()));
+    Some(Reading {
+        sets: sets.collect(),
+        cluster: shards.map(|shards| Cluster {
+            shards,
+            ..Cluster::default()
+        }),
+        has_direct_clients: false,
+    })
 }
 
 /// Returns the pods of the nodes that run.
@@ -110,8 +145,8 @@ pub(super) fn notes(
     match (before, after) {
         (Some(Object::DatabaseTier(old)), Some(Object::DatabaseTier(new))) => {
             let [from, to] = [old, new].map(|it| it.spec.standbys().unwrap_or_default());
-            match new.spec.mongodb {
-                Some(_) => of_mongodb(from + 1, to + 1, changes.restart),
+            match old.spec.mongodb.as_ref().zip(new.spec.mongodb.as_ref()) {
+                Some((old, new)) => of_mongodb(old, new, changes.restart),
                 None => of_database(from, to, changes),
             }
         }
@@ -157,17 +192,39 @@ fn of_database(from: i32, to: i32, changes: NodeChanges) -> Vec<String> {
         .collect()
 }
 
-fn of_mongodb(from: i32, to: i32, restarts: bool) -> Vec<String> {
-    let resize = format!("the replica set goes from {from} to {to} members, one at a time");
+fn of_mongodb(old: &MongoDb, new: &MongoDb, restarts: bool) -> Vec<String> {
+    let (from, to) = (old.members(), new.members());
+    let resize = format!("each replica set goes from {from} to {to} members, one at a time");
     let restart = match to {
         1 => "the database is interrupted while its only member restarts",
         _ => "the secondaries restart one by one; then the primary steps down and restarts",
     };
-    let notes = [
-        (from != to).then_some(resize),
-        restarts.then(|| restart.to_owned()),
-    ];
-    notes.into_iter().flatten().collect()
+    let shards = match (old.shards, new.shards) {
+        (None, Some(_)) => Some(
+            "the replica set becomes the first shard, which cannot be undone; then its clients are released \
+             with the address of the routers".to_owned(),
+        ),
+        (Some(from), Some(to)) if from != to => Some(format!("the data moves from {from} to {to} shards")),
+        _ => None,
+    };
+    let mut notes = Vec::from_iter((from != to).then_some(resize));
+    notes.extend(
+        restarts
+            .then(|| restart.to_owned())
+            .into_iter()
+            .chain(shards),
+    );
+    let added = new
+        .collections
+        .iter()
+        .filter(|it| !old.collections.contains(it));
+    notes.extend(added.map(|it| {
+        format!(
+            "the collection '{}' gets a shard key that cannot be changed",
+            it.name
+        )
+    }));
+    notes
 }
 
 fn of_new_restore(restore: &Restore, observed: &Namespace) -> String {

@@ -184,6 +184,9 @@ impl Forecast {
             if let Some(Object::BrokerTier(it)) = self.namespace.objects.get_mut(name) {
                 broker::resize(it);
             }
+            if let Some(Object::DatabaseTier(it)) = self.namespace.objects.get_mut(name) {
+                database::convert(it);
+            }
             let Some(object) = self.namespace.objects.get(name).cloned() else {
                 return Ok(has_changed);
             };
@@ -303,7 +306,7 @@ impl Forecast {
             observed.snapshots.replicated = expected.map(|it| answered(it, now));
         }
         if let Some(Object::DatabaseTier(it)) = objects.get(name)
-            && let Some(reading) = database::expected_replica_set(it)
+            && let Some(reading) = database::expected_mongodb(it)
         {
             observed.snapshots.mongodb = Some(answered(reading, now));
             // No member waits for the restart of another one then.

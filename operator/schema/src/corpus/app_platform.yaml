@@ -619,6 +619,8 @@ spec:
     mongodb:
       image: registry.example/shop/mongo:8.0
       members: 3
+      shards: 2
+      collections: [{name: reviews, database: shop, key: [{field: product, hashed: true}]}]
       storage: 8Gi
       storageClassName: fast
       resources: {requests: {cpu: 100m}, limits: {memory: 1Gi}}

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use super::Run;
 
 /// A killed operator waits for the Lease of its predecessor at each step.
-const CHANGED_WITHIN: Duration = Duration::from_mins(10);
+pub(super) const CHANGED_WITHIN: Duration = Duration::from_mins(15);
 
 #[tokio::test]
 #[ignore = "kills the operator: cargo xtask soak documents"]
@@ -86,7 +86,13 @@ async fn an_isolated_application_reaches_its_replica_set_also_after_a_kill() -> 
 
 impl Run<'_> {
     /// Changes a field of `mongodb`, and kills the operator whenever the database has made a step.
-    async fn change(&mut self, field: &str, value: Value, members: u8, case: &str) -> Result<()> {
+    pub(super) async fn change(
+        &mut self,
+        field: &str,
+        value: Value,
+        members: u8,
+        case: &str,
+    ) -> Result<()> {
         self.app = with(
             self.app.clone(),
             &format!("/spec/databases/0/mongodb/{field}"),
@@ -114,13 +120,16 @@ impl Run<'_> {
         self.recovers(members, case).await
     }
 
-    /// What changes with each step: the primary, or the pods.
+    /// What changes with each step: the primary, the number of shards, or the pods.
     async fn step(&self) -> Result<Value> {
         let status = self.database.status().await?;
         let pods = ListParams::default().labels("orlop.dev/owner-kind=DatabaseTier");
         let pods = self.namespace.api::<Pod>().list(&pods).await?;
         Ok(json!([
             status.primary,
+            status
+                .sharding
+                .map(|it| (it.shards, it.remaining.is_some())),
             pods.iter().map(Pod::uid).collect::<Vec<_>>()
         ]))
     }

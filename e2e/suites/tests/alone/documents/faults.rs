@@ -10,7 +10,7 @@ use kube::{
 };
 use orlop_crds::DatabaseTier;
 use orlop_suites::{
-    DocumentLedger, TestNamespace, WAIT_MAX, ZoneFault, database::ready_pods, documents,
+    DocumentLedger, Operator, TestNamespace, WAIT_MAX, ZoneFault, database::ready_pods, documents,
     eventually, figure, figure_seconds, fixture, in_namespace, observe_for, process, readiness,
     soak_value, with,
 };
@@ -146,21 +146,13 @@ async fn new_secrets_reach_the_members(run: &Run<'_>) -> Result<()> {
         run.database.binding("password").await?,
         namespace.api::<Secret>(),
     );
-    // The operator does not watch Secrets, so it finds all three missing in its next pass.
+    // A running operator would restore each of the first two from the other.
+    Operator::of(&namespace.cluster).kill().await?;
     for part in ["binding", "auth", "mongo-keys"] {
         secrets
             .delete(&format!("{DATABASE}-{part}"), &DeleteParams::default())
             .await?;
     }
-    let annotate = [
-        "annotate",
-        "databasetier",
-        DATABASE,
-        "test/pass=now",
-        "-n",
-        namespace.name(),
-    ];
-    namespace.cluster.kubectl(&annotate).await?;
     eventually(WAIT_MAX, "all members have restarted", async || {
         let now = run.members().await?;
         ensure!(

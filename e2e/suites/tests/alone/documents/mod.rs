@@ -2,6 +2,7 @@
 
 mod changes;
 mod faults;
+mod shards;
 
 use anyhow::Result;
 use k8s_openapi::api::core::v1::Pod;

@@ -147,3 +147,35 @@ fn a_mongodb_is_resized_and_restarted_and_keeps_its_volumes() {
         assert!(database.notes[0].contains(note), "{:?}", database.notes);
     }
 }
+
+#[test]
+fn the_first_shards_of_a_mongodb_release_its_clients_and_later_ones_do_not() {
+    let application = |mongodb: Value| {
+        let web = json!({"name": "web", "image": "web:1", "port": 80, "uses": [{"name": "docs"}]});
+        alone(
+            "AppPlatform",
+            &json!({"databases": [{"name": "docs", "mongodb": mongodb}], "services": [web]}),
+        )
+    };
+    for (from, web, note) in [
+        (json!({}), Change::Released, "becomes the first shard"),
+        (
+            json!({"shards": 3}),
+            Change::Unchanged,
+            "from 3 to 2 shards",
+        ),
+    ] {
+        let document = plan(
+            &running(&application(from)),
+            &application(json!({"shards": 2})),
+        );
+        assert_eq!(component(&document, "alone-web").change, web);
+        let database = component(&document, "alone-docs");
+        assert_eq!(database.data.destroyed, [""; 0]);
+        assert!(
+            database.notes.iter().any(|it| it.contains(note)),
+            "{:?}",
+            database.notes
+        );
+    }
+}

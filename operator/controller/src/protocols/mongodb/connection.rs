@@ -79,6 +79,17 @@ struct Failure {
     errmsg: String,
 }
 
+#[derive(Deserialize)]
+struct Rows<T> {
+    cursor: Cursor<T>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Cursor<T> {
+    first_batch: Vec<T>,
+}
+
 impl Connection {
     /// The connection that an earlier poll has kept, or a new one.
     pub(super) async fn to(source: &MongoDbSource, ip: IpAddr) -> Result<Self, Error> {
@@ -118,6 +129,14 @@ impl Connection {
     /// Runs a command whose answer has nothing to read.
     pub(super) async fn send(&mut self, command: Document) -> Result<(), Error> {
         self.ask::<IgnoredAny>(command).await.map(drop)
+    }
+
+    /// Runs a query with at most 101 results, which is the size of MongoDB's first answer.
+    pub(super) async fn rows<T: DeserializeOwned>(
+        &mut self,
+        query: Document,
+    ) -> Result<Vec<T>, Error> {
+        Ok(self.ask::<Rows<T>>(query).await?.cursor.first_batch)
     }
 
     /// Runs a command, in the database `admin` unless it names another.

@@ -1,6 +1,7 @@
-//! MongoDB: reads the state of all nodes of a replica set, and sends commands to one of them.
+//! MongoDB: reads the state of all nodes of a database, and sends commands to one of them.
 
 mod connection;
+mod router;
 mod state;
 mod statistics;
 
@@ -11,14 +12,14 @@ use bson::{Bson, Document, doc};
 use futures::future::join_all;
 use orlop_plan::{
     MongoDbSource, MongoDbTask, ReadFailure,
-    mongodb::{Command, Node, Reading, SET_NAME, USER},
+    mongodb::{Address, Command, Node, Part, Reading, Role, USER},
 };
 use tokio::time::timeout;
 
 pub(super) use self::statistics::Members;
 use self::{
     connection::{Connection, Error},
-    state::{Configured, PRIMARY, Status, Users},
+    state::{Configured, PRIMARY, Status},
 };
 use super::Perform;
 use crate::pollers::Poll;
@@ -35,66 +36,119 @@ impl Poll for MongoDbSource {
     const TIMEOUT: Duration = Duration::from_secs(6);
 
     async fn read(&self, _last: Option<Reading>) -> Result<Reading, ReadFailure> {
-        let nodes = self
-            .nodes
+        let running = self.nodes.iter().filter_map(|node| Some((node, node.ip?)));
+        let (routers, members): (Vec<_>, Vec<_>) =
+            running.partition(|(node, _)| node.part == Part::Routers);
+        let routers = routers
+            .into_iter()
+            .map(|(node, ip)| in_time(router::read(self, node.index, ip)));
+        let states = members
             .iter()
-            .filter_map(|node| Some((node.index, node.ip?)));
-        let nodes = nodes.map(|(index, ip)| async move {
-            let state = match timeout(NODE_DEADLINE, read(self, ip)).await {
-                Ok(state) => state.map_err(ReadFailure::from),
-                Err(_) => Err(ReadFailure::Unreachable("no answer in time".to_owned())),
-            };
-            (index, state.unwrap_or_else(Node::Silent))
-        });
-        Ok(join_all(nodes).await.into_iter().collect())
+            .map(|(node, ip)| in_time(read(self, node, *ip)));
+        let (clusters, states) = tokio::join!(join_all(routers), join_all(states));
+        // The pod of a router that does not answer shows the cause.
+        let failed = |error: &ReadFailure| tracing::debug!(%error, "failed to poll a router");
+        let cluster = clusters
+            .into_iter()
+            .find_map(|it| it.inspect_err(failed).ok());
+        let mut reading = Reading {
+            cluster,
+            ..Reading::default()
+        };
+        for ((node, _), state) in members.into_iter().zip(states) {
+            // A member that does not answer may have clients.
+            let unknown = self.looks_for_clients && node.part == Part::Shard(0);
+            let (state, has_clients) =
+                state.unwrap_or_else(|failure| (Node::Silent(failure), unknown));
+            reading.has_direct_clients |= has_clients;
+            reading
+                .sets
+                .entry(node.part)
+                .or_default()
+                .insert(node.index, state);
+        }
+        Ok(reading)
     }
 }
 
-async fn read(source: &MongoDbSource, ip: IpAddr) -> Result<Node, Error> {
+async fn in_time<T>(questions: impl Future<Output = Result<T, Error>>) -> Result<T, ReadFailure> {
+    let late = |_| ReadFailure::Unreachable("no answer in time".to_owned());
+    Ok(timeout(NODE_DEADLINE, questions).await.map_err(late)??)
+}
+
+/// The state of a member, and whether it has clients if the source asks for that.
+async fn read(source: &MongoDbSource, node: &Address, ip: IpAddr) -> Result<(Node, bool), Error> {
     let mut connection = Connection::to(source, ip).await?;
-    let node = state::read(&mut connection).await?;
+    let state = state::read(&mut connection).await?;
+    let is_asked = source.looks_for_clients && node.part == Part::Shard(0);
+    let serves = matches!(
+        state,
+        Node::Configured {
+            role: Role::Primary(_) | Role::Secondary,
+            ..
+        }
+    );
+    let has_clients = is_asked && serves && state::has_clients(&mut connection).await?;
     connection.keep();
-    Ok(node)
+    Ok((state, has_clients))
 }
 
 impl Perform for MongoDbTask {
     async fn perform(&self) -> anyhow::Result<()> {
         let Self {
             source,
+            part,
             node,
             command,
         } = self;
-        let address = source.nodes.iter().find(|it| it.index == *node);
-        let ip = address
-            .and_then(|it| it.ip)
-            .with_context(|| format!("node {node} has no pod"))?;
+        let address = source
+            .nodes
+            .iter()
+            .find(|it| (it.part, it.index) == (*part, *node));
+        let address = address.and_then(|it| Some((&it.pod, it.ip?)));
+        let (pod, ip) =
+            address.with_context(|| format!("node {node} of {} has no pod", part.name()))?;
         let sent = timeout(COMMAND_DEADLINE, async {
             let mut connection = Connection::to(source, ip).await?;
-            let Some(request) = request(&mut connection, command).await? else {
-                tracing::debug!(?command, node, "the command is no longer due");
-                return Ok(());
-            };
-            connection.send(request).await?;
-            tracing::info!(?command, node, "sent a command");
+            match request(&mut connection, *part, command).await? {
+                Request::Now(request) => {
+                    connection.send(request).await?;
+                    tracing::info!(?command, pod, "sent a command");
+                }
+                Request::InBackground => router::start(source.clone(), ip, command.clone()),
+                Request::Outdated => tracing::debug!(?command, pod, "the command is no longer due"),
+            }
+            connection.keep();
             Ok::<_, Error>(())
         });
         let sent = sent
             .await
             .context("no answer in time")
             .and_then(|it| Ok(it?));
-        sent.with_context(|| format!("failed to send {command:?} to node {node} of MongoDB"))
+        sent.with_context(|| format!("failed to send {command:?} to {pod}"))
     }
 }
 
-/// The command in MongoDB's form. `None` if the node is no longer in the state that the plan has seen.
+/// How a command is sent.
+enum Request {
+    Now(Document),
+    InBackground,
+    /// The node is no longer in the state that the plan has seen.
+    Outdated,
+}
+
 async fn request(
     connection: &mut Connection,
+    part: Part,
     command: &Command,
-) -> Result<Option<Document>, Error> {
-    Ok(match command {
+) -> Result<Request, Error> {
+    let (is_due, request) = match command {
         Command::Initiate { hosts } => {
             let is_empty = state::read(connection).await? == Node::Empty;
-            is_empty.then(|| doc! {"replSetInitiate": first_config(hosts)})
+            (
+                is_empty,
+                doc! {"replSetInitiate": first_config(part, hosts)},
+            )
         }
         Command::Reconfigure { version, hosts } => {
             let Configured::<Document> { mut config, .. } =
@@ -107,42 +161,53 @@ async fn request(
             config.insert("version", version + 1);
             // The primary writes its own term.
             config.remove("term");
-            is_due.then(|| doc! {"replSetReconfig": config, "maxTimeMS": WAIT_SECS * 1000})
+            (
+                is_due,
+                doc! {"replSetReconfig": config, "maxTimeMS": WAIT_SECS * 1000},
+            )
         }
         Command::StepDown { term } => {
             let status: Status = connection.ask(doc! {"replSetGetStatus": 1}).await?;
             // The first number is the time in which it is no candidate again.
             let request =
                 doc! {"replSetStepDown": 2 * WAIT_SECS, "secondaryCatchUpPeriodSecs": WAIT_SECS};
-            (status.my_state == PRIMARY && status.term == *term).then_some(request)
+            (status.my_state == PRIMARY && status.term == *term, request)
         }
         Command::SetUser {
             password,
             fingerprint,
         } => {
-            let Users { users } = connection.ask(doc! {"usersInfo": USER}).await?;
-            let verb = if users.is_empty() {
-                "createUser"
-            } else {
-                "updateUser"
-            };
-            Some(doc! {
+            let verb = state::credentials(connection)
+                .await?
+                .map_or("createUser", |_| "updateUser");
+            let request = doc! {
                 verb: USER,
                 "pwd": password.reveal(),
-                // They allow everything with data and indexes, and nothing with users or members.
+                // They allow everything with data and indexes, and nothing with users, members or shards.
                 "roles": ["readWriteAnyDatabase", "dbAdminAnyDatabase"],
                 "customData": {"credentials": fingerprint},
                 "writeConcern": {"w": "majority", "wtimeout": WAIT_SECS * 1000},
-            })
+            };
+            (true, request)
         }
+        Command::AddShard { .. }
+        | Command::RemoveShard { .. }
+        | Command::ShardCollection { .. } => {
+            return Ok(Request::InBackground);
+        }
+    };
+    Ok(if is_due {
+        Request::Now(request)
+    } else {
+        Request::Outdated
     })
 }
 
 /// With MongoDB's defaults, the members wait 10 s for a lost primary. A mistaken election costs
 /// little, because a candidate first asks whether it would win.
-fn first_config(hosts: &[String]) -> Document {
+fn first_config(part: Part, hosts: &[String]) -> Document {
     doc! {
-        "_id": SET_NAME,
+        "_id": part.name(),
         "members": members(hosts).collect::<Vec<_>>(),
         "settings": {
             "electionTimeoutMillis": 3000,

@@ -58,19 +58,25 @@ struct Settings {
 
 /// Answer of `usersInfo`.
 #[derive(Deserialize)]
-pub(super) struct Users {
-    pub(super) users: Vec<User>,
+struct Users {
+    users: Vec<User>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct User {
+struct User {
     custom_data: Option<CustomData>,
 }
 
 #[derive(Deserialize)]
 struct CustomData {
     credentials: Option<String>,
+}
+
+/// Answer of `listDatabases`.
+#[derive(Deserialize)]
+struct Databases {
+    databases: Vec<IgnoredAny>,
 }
 
 pub(super) async fn read(connection: &mut Connection) -> Result<Node, Error> {
@@ -89,7 +95,9 @@ pub(super) async fn read(connection: &mut Connection) -> Result<Node, Error> {
     let role = match status {
         None => Role::Removed,
         Some(status) if is_primary => {
-            let Users { mut users } = connection.ask(doc! {"usersInfo": USER}).await?;
+            let identity = doc! {"find": "system.version", "filter": {"_id": "shardIdentity"}};
+            let of_clients = doc! {"name": {"$nin": ["admin", "config", "local"]}};
+            let databases = doc! {"listDatabases": 1, "nameOnly": true, "filter": of_clients};
             let elected = status.primary().and_then(|it| it.election_date);
             let followers = status.members.iter().filter(|it| {
                 it.state == SECONDARY
@@ -106,7 +114,13 @@ pub(super) async fn read(connection: &mut Connection) -> Result<Node, Error> {
                 version: config.version,
                 is_committed: commitment_status,
                 followers: followers.map(|it| it.id).collect(),
-                credentials: users.pop().and_then(|it| it.custom_data?.credentials),
+                credentials: credentials(connection).await?,
+                was_shard: !connection.rows::<IgnoredAny>(identity).await?.is_empty(),
+                has_data: !connection
+                    .ask::<Databases>(databases)
+                    .await?
+                    .databases
+                    .is_empty(),
             })
         }
         Some(status) if status.too_stale => Role::TooStale,
@@ -118,6 +132,33 @@ pub(super) async fn read(connection: &mut Connection) -> Result<Node, Error> {
         members: config.members.len().try_into().unwrap_or(u8::MAX),
         role,
     })
+}
+
+/// Fingerprint of the password of the clients. `None` without their user, and empty if the operator has not
+/// made that user.
+pub(super) async fn credentials(connection: &mut Connection) -> Result<Option<String>, Error> {
+    let Users { mut users } = connection.ask(doc! {"usersInfo": USER}).await?;
+    Ok(users.pop().map(|user| {
+        user.custom_data
+            .and_then(|it| it.credentials)
+            .unwrap_or_default()
+    }))
+}
+
+/// Whether a client is connected to this member. `runBy` marks the operations that a router has forwarded.
+pub(super) async fn has_clients(connection: &mut Connection) -> Result<bool, Error> {
+    let question = doc! {
+        "aggregate": 1,
+        "pipeline": [
+            {"$currentOp": {"allUsers": true, "idleConnections": true}},
+            {"$match": {"effectiveUsers.user": USER, "runBy": {"$exists": false}, "client": {"$exists": true}}},
+            {"$limit": 1},
+            {"$project": {"client": 1}},
+        ],
+        "cursor": {},
+        "$readPreference": {"mode": "nearest"},
+    };
+    Ok(!connection.rows::<IgnoredAny>(question).await?.is_empty())
 }
 
 impl Status {

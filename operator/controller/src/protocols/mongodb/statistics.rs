@@ -4,7 +4,10 @@ use anyhow::Context as _;
 use bson::{Bson, Document, doc};
 use futures::FutureExt as _;
 use orlop_crds::DatabaseTier;
-use orlop_plan::{Kind, MongoDbSource, mongodb::Address};
+use orlop_plan::{
+    Kind, MongoDbSource,
+    mongodb::{Address, Part},
+};
 
 use super::{
     connection::{Connection, Error},
@@ -79,8 +82,11 @@ impl Servers for Members {
             let Some(source) = context.pollers.mongodb.source(&reader) else {
                 continue;
             };
-            for node in &source.nodes {
-                let labels = labels_of(&*database, [("member", node.pod.clone())]);
+            for node in source.nodes.iter().filter(|it| it.part != Part::Routers) {
+                let labels = labels_of(
+                    &*database,
+                    [("member", node.pod.clone()), ("set", node.part.name())],
+                );
                 reads.push((labels, read(source.clone(), node.clone()).boxed()));
             }
         }

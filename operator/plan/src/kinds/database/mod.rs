@@ -89,7 +89,7 @@ impl Reconcile for DatabaseTier {
 
     fn configuration(database: &ValidatedDatabase, observed: &Observed) -> Vec<ObjectName> {
         if let Engine::MongoDb(mongodb) = &database.engine {
-            return mongodb.nodes.claims(observed);
+            return mongodb.claims(observed);
         }
         let Some(pass) = database.pass(observed) else {
             return Vec::new();
@@ -104,7 +104,7 @@ impl Reconcile for DatabaseTier {
 
     fn needs_certificate(database: &ValidatedDatabase, observed: &Observed) -> Option<Vec<String>> {
         if let Engine::MongoDb(mongodb) = &database.engine {
-            return mongodb::missing_certificate(&mongodb.nodes, observed);
+            return mongodb.missing_certificate(observed);
         }
         let pass = database.pass(observed)?;
         let (tier, names) = (pass.tier, pass.names());
@@ -120,7 +120,7 @@ impl Reconcile for DatabaseTier {
     fn sources(database: &ValidatedDatabase, observed: &Observed) -> Sources {
         if let Engine::MongoDb(mongodb) = &database.engine {
             return Sources {
-                mongodb: mongodb::source(&mongodb.nodes, observed),
+                mongodb: mongodb.source(observed),
                 ..Sources::default()
             };
         }
@@ -148,7 +148,7 @@ impl Reconcile for DatabaseTier {
     ) -> Report<DatabaseTierStatus> {
         let tier = &database.tier;
         let mut report = match &database.engine {
-            Engine::MongoDb(mongodb) => return mongodb::plan(mongodb, recorded, observed, now),
+            Engine::MongoDb(mongodb) => return mongodb::plan(mongodb, observed, now),
             Engine::External {
                 secret_name,
                 is_mongodb: true,

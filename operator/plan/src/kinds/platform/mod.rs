@@ -12,6 +12,7 @@ mod jobs;
 mod nginx;
 mod release_settings;
 mod rollout;
+mod routers;
 mod status;
 mod validate;
 
@@ -185,6 +186,7 @@ fn components(
 ) -> (Vec<Object>, Vec<InheritedValue>) {
     let mut objects = children::objects(platform);
     cache::set_eviction_defaults(&mut objects, observed);
+    routers::release_clients(&mut objects, observed);
     let inherited = defaults::inherit(&mut objects, observed);
     (objects, inherited)
 }

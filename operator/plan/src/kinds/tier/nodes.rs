@@ -45,7 +45,9 @@ const ANSWER_AFTER_START: SignedDuration = SignedDuration::from_secs(2);
 #[derive(Clone, Debug)]
 pub(crate) struct Nodes {
     pub(crate) tier: Tier,
-    /// Part of the names of the StatefulSets, before the number of the node.
+    /// Name of the StatefulSet of node 0, and of the disruption budget. Usually that of the tier.
+    pub(crate) name: String,
+    /// Part of the names of the other StatefulSets, before the number of the node.
     pub(crate) word: &'static str,
     pub(crate) image: String,
     /// Image of the existing pods, if it is an older default.
@@ -82,7 +84,7 @@ pub(crate) fn host(tier: &str, set: &str, namespace: &str, cluster_domain: &str)
 
 impl Nodes {
     pub(crate) fn set_name(&self, index: u8) -> String {
-        set_name(&self.tier.name, self.word, index)
+        set_name(&self.name, self.word, index)
     }
 
     pub(crate) fn pod_name(&self, index: u8) -> String {
@@ -229,7 +231,7 @@ impl Nodes {
     ) -> PodDisruptionBudget {
         let needed = members - u8::from(is_complete);
         PodDisruptionBudget {
-            metadata: self.tier.metadata(self.tier.name.clone()),
+            metadata: self.tier.metadata(self.name.clone()),
             spec: Some(PodDisruptionBudgetSpec {
                 // `maxUnavailable` would count only the pods that exist.
                 max_unavailable: None,

@@ -36,9 +36,18 @@ pub(crate) fn of(writes: &Writes, observed: &Observed) -> Restarts {
 
 /// Removes the writes that would restart a ready pod, except for the one of the pod `allowed`.
 pub(crate) fn delay(writes: &mut Writes, allowed: Option<&str>, observed: &Observed) {
+    delay_unless(writes, |pod| allowed == Some(pod), observed);
+}
+
+/// The same for any number of allowed pods.
+pub(crate) fn delay_unless(
+    writes: &mut Writes,
+    is_allowed: impl Fn(&str) -> bool,
+    observed: &Observed,
+) {
     writes.list.retain(|write| {
         restarted_pod(write, observed).is_none_or(|name| {
-            allowed == Some(&name) || !observed.pod(&name).is_some_and(diagnosis::is_ready)
+            is_allowed(&name) || !observed.pod(&name).is_some_and(diagnosis::is_ready)
         })
     });
 }

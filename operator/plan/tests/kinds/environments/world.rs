@@ -87,7 +87,7 @@ impl World {
         object.map_or(Value::Null, |it| it.to_value().unwrap())
     }
 
-    pub(super) fn object_mut(&mut self, kind: Kind, name: &str) -> &mut Object {
+    pub(crate) fn object_mut(&mut self, kind: Kind, name: &str) -> &mut Object {
         self.objects.get_mut(&ObjectName::new(kind, name)).unwrap()
     }
 

@@ -2,11 +2,12 @@
 
 mod clients;
 mod model;
+mod shards;
 
 use orlop_crds::{DatabaseTier, Reason};
 use orlop_plan::{
     Entropy, Kind,
-    mongodb::{Node, Role},
+    mongodb::{Node, Part, Role},
 };
 use serde_json::{Value, json};
 
@@ -155,7 +156,15 @@ fn a_volume_that_cannot_join_is_named_with_its_fix_and_is_not_added() {
         .mongodb
         .as_mut()
         .unwrap();
-    if let Some(Node::Configured { role, .. }) = snapshot.answer.as_mut().unwrap().value.get_mut(&2)
+    if let Some(Node::Configured { role, .. }) = snapshot
+        .answer
+        .as_mut()
+        .unwrap()
+        .value
+        .sets
+        .get_mut(&Part::Shard(0))
+        .unwrap()
+        .get_mut(&2)
     {
         *role = Role::TooStale;
     }
@@ -181,11 +190,27 @@ fn a_deleted_certificate_restarts_all_members_at_once() {
 
 #[test]
 fn specs_that_cannot_work_are_refused_with_the_field() {
+    let collections = |all: &Value| json!({"mongodb": {"shards": 1, "collections": all}});
+    let key = json!([{"field": "b"}]);
     let small = json!({"mongodb": {"resources": {"limits": {"memory": "256Mi"}}}});
     for (spec, words) in [
         (small, "spec.mongodb.resources.limits.memory"),
         (json!({"mongodb": {"members": 2}}), "spec.mongodb.members"),
         (json!({"mongodb": {}, "backup": {}}), "spec.backup"),
+        (
+            collections(
+                &json!([{"name": "a", "key": key}, {"name": "a", "database": "app", "key": key}]),
+            ),
+            "must be declared once",
+        ),
+        (
+            collections(&json!([{"name": "a", "database": "config", "key": key}])),
+            "none of MongoDB's own",
+        ),
+        (
+            collections(&json!([{"name": "a", "key": [{"field": "b"}, {"field": "b"}]}])),
+            "with different fields",
+        ),
         (json!({"postgres": {}}), "must not replace `mongodb`"),
         (
             json!({"external": {"secretName": "a"}}),

@@ -7,12 +7,13 @@ use jiff::{SignedDuration, Timestamp};
 use orlop_crds::{DatabaseTier, Reason};
 use orlop_plan::{
     Action, Certificate, Kind, Object, Password,
-    mongodb::{self, Command, NODES_MAX, Node, PrimaryView, Role},
+    mongodb::{self, Command, NODES_MAX, Node, Part, PrimaryView, Reading, Role},
 };
 use serde_json::{Value, json};
 
 use crate::tier::{Simulation, answer, status_of_set};
 
+const FIRST: Part = Part::Shard(0);
 /// Length of one step of the model.
 const TICK: SignedDuration = SignedDuration::from_secs(3);
 /// Most steps until the database is ready. The longest change needs about 60.
@@ -135,6 +136,10 @@ impl Model {
         let reading = (0..NODES_MAX)
             .filter_map(|node| Some((node, self.read(node)?)))
             .collect();
+        let reading = Reading {
+            sets: [(FIRST, reading)].into(),
+            ..Reading::default()
+        };
         let snapshot = &mut self.simulation.observed.snapshots.mongodb;
         match fault {
             Fault::Crash => *snapshot = None,
@@ -169,7 +174,7 @@ impl Model {
     /// Starts, restarts and deletes pods. `is_orderly` is false for the restart with a new certificate.
     fn follow_stateful_sets(&mut self, is_orderly: bool) {
         for node in 0..NODES_MAX {
-            let name = mongodb::pod_name("hold", node);
+            let name = mongodb::pod_name("hold", FIRST, node);
             let set = self
                 .simulation
                 .child(Kind::StatefulSet, name.trim_end_matches("-0"));
@@ -295,13 +300,12 @@ impl Model {
             let status = if pod.down == 0 { "True" } else { "False" };
             let ready = json!({"type": "Ready", "status": status, "lastTransitionTime": pod.since});
             let status = json!({"podIP": format!("192.0.2.{node}"), "conditions": [ready]});
-            let pod =
-                json!({"metadata": {"name": mongodb::pod_name("hold", *node)}, "status": status});
+            let pod = json!({"metadata": {"name": mongodb::pod_name("hold", FIRST, *node)}, "status": status});
             serde_json::from_value(pod).unwrap()
         };
         self.simulation.observed.pods = self.pods.iter().map(pod).collect();
         let up = (0..NODES_MAX).filter(|it| self.is_up(*it));
-        let up: Vec<_> = up.map(|it| mongodb::pod_name("hold", it)).collect();
+        let up: Vec<_> = up.map(|it| mongodb::pod_name("hold", FIRST, it)).collect();
         for object in &mut self.simulation.observed.children {
             let is_ready = up.contains(&format!("{}-0", object.name().name));
             if let Object::StatefulSet(set) = object {
@@ -325,6 +329,7 @@ impl Model {
                     .filter(|it| *it != node && self.is_current(*it))
                     .collect(),
                 credentials: self.credentials.clone(),
+                ..PrimaryView::default()
             })
         } else if node >= config.members {
             Role::Removed

@@ -1,14 +1,15 @@
 //! The binding of a MongoDB: of one that Orlop runs, and of an external one.
 
-use super::{DATABASE, PORT, SET_NAME, USER};
+use super::{
+    DATABASE, PORT, USER,
+    layout::{self, SEEDS_MAX, Set},
+    protocol::Part,
+};
 use crate::{
     isolation::flows::servers,
     kinds::{
         database::binding::READ_URI,
-        tier::{
-            external::{AUTHORITY, Entries},
-            nodes::Nodes,
-        },
+        tier::external::{AUTHORITY, Entries},
     },
 };
 
@@ -20,8 +21,6 @@ pub(super) const KEYS: (&[&str], &[&str]) = (&[URI], &[READ_URI, "provider"]);
 pub(super) const URI: &str = "uri";
 /// Key of the address without TLS.
 const PLAIN_URI: &str = "plain-uri";
-/// A driver needs one member that answers, and learns the others from it.
-const SEEDS_MAX: u8 = 3;
 
 /// Directory in which the pods of clients have the binding, whatever they call the database. The
 /// address names the certificate of the authority there.
@@ -29,12 +28,15 @@ pub(crate) fn directory(tier: &str) -> String {
     format!("/orlop/mongodb/{tier}")
 }
 
-pub(super) fn of_own(nodes: &Nodes, password: &str, authority: Option<&String>) -> Entries {
-    let seeds = (0..nodes.wanted.min(SEEDS_MAX)).map(|node| super::member(nodes, node));
-    let seeds = seeds.collect::<Vec<_>>().join(",");
-    let plain = format!(
-        "{SCHEME}://{USER}:{password}@{seeds}/{DATABASE}?replicaSet={SET_NAME}&authSource=admin"
-    );
+/// `entry` is the part to which the clients connect: the routers, or the only replica set.
+pub(super) fn of_own(entry: &Set<'_>, password: &str, authority: Option<&String>) -> Entries {
+    let nodes = &entry.nodes;
+    let seeds = layout::hosts(nodes, nodes.wanted.min(SEEDS_MAX)).join(",");
+    let set = match entry.part {
+        Part::Routers => String::new(),
+        part => format!("replicaSet={}&", part.name()),
+    };
+    let plain = format!("{SCHEME}://{USER}:{password}@{seeds}/{DATABASE}?{set}authSource=admin");
     let uri = format!(
         "{plain}&tls=true&tlsCAFile={}/{AUTHORITY}",
         directory(&nodes.tier.name)

@@ -6,11 +6,11 @@
 
 use std::collections::BTreeSet;
 
-use super::protocol::{Node, Primary, Reading, Role};
+use super::protocol::{Members, Node, Primary, Role};
 
 #[derive(Clone, Copy)]
 pub(super) struct Group<'a> {
-    pub(super) reading: &'a Reading,
+    pub(super) reading: &'a Members,
 }
 
 /// What the spec and the StatefulSets ask for.
@@ -18,8 +18,10 @@ pub(super) struct Goal<'a> {
     pub(super) members: u8,
     /// Number of nodes that have a StatefulSet after this pass.
     pub(super) nodes: u8,
-    /// Fingerprint of the password of the clients.
-    pub(super) credentials: &'a str,
+    /// Whether it may start without data. A shard that has lost its volumes must not.
+    pub(super) may_initiate: bool,
+    /// Fingerprint of the password of the clients. `None` if their user is at the routers.
+    pub(super) credentials: Option<&'a str>,
     /// Value of the annotation that asks for a switchover.
     pub(super) switchover: Option<&'a str>,
     /// Nodes whose pods must be replaced.
@@ -51,11 +53,9 @@ impl<'a> Group<'a> {
     /// The next step. `None` if the goal is reached, or if no step is safe now.
     pub(super) fn step(self, goal: &Goal<'_>) -> Option<Step> {
         let Some(leader) = self.leader() else {
-            // A node that does not answer may have the data.
-            let are_empty = (0..goal.nodes).all(|node| self.is_empty(node));
-            return are_empty.then_some(Step::Initiate);
+            return (goal.may_initiate && self.are_empty(goal.nodes)).then_some(Step::Initiate);
         };
-        if leader.view.credentials.as_deref() != Some(goal.credentials) {
+        if goal.credentials.is_some() && leader.view.credentials.as_deref() != goal.credentials {
             return Some(Step::SetUser);
         }
         let members = leader.members;
@@ -92,11 +92,11 @@ impl<'a> Group<'a> {
         let mut secondaries = outdated.iter().copied().filter(|node| *node != leader.node);
         let is_last = outdated.iter().eq([&leader.node]) && may_stop(leader.node);
         let next = secondaries.rfind(|node| may_stop(*node)).map(Step::Restart);
-        next.or(is_last.then_some(Step::HandOver))
+        next.or((is_last && leader.members > 1).then_some(Step::HandOver))
     }
 
     /// Number of nodes that must run. A node stops only when a majority knows that it is no member.
-    /// `has_run`: whether the status has ever named a primary.
+    /// `has_run`: whether the replica set is known to exist.
     pub(super) fn nodes(self, wanted: u8, existing: u8, has_run: bool) -> u8 {
         let needed = match self.leader() {
             Some(leader) if leader.view.is_committed => leader.members,
@@ -152,6 +152,11 @@ impl<'a> Group<'a> {
     pub(super) fn is_foreign(self, node: u8) -> bool {
         matches!(self.reading.get(&node), Some(Node::Configured { .. }))
             && self.role(node).is_none()
+    }
+
+    /// Whether each of the first `count` nodes says that it is empty. A silent one may have the data.
+    pub(super) fn are_empty(self, count: u8) -> bool {
+        (0..count).all(|node| self.is_empty(node))
     }
 
     fn is_empty(self, node: u8) -> bool {

@@ -1,134 +1,77 @@
-//! MongoDB as the engine of a database: a replica set of 1, 3 or 5 members.
+//! MongoDB as the engine of a database: a replica set of 1, 3 or 5 members, or several as shards.
 //!
-//! Each node is a StatefulSet with one pod, in which only `mongod` runs. The members replace a lost
-//! primary without the operator. The operator creates the replica set and the user of the clients,
-//! adds and removes members, and restarts them in a safe order.
+//! Each node is a StatefulSet with one pod, in which only `mongod` or `mongos` runs. The members replace
+//! a lost primary without the operator. The operator creates the replica sets and the user of the
+//! clients, adds and removes members and shards, and restarts the pods in a safe order.
 
 mod binding;
 mod build;
 pub(super) mod external;
 mod group;
+mod layout;
 pub(crate) mod protocol;
+mod sharding;
 mod status;
+mod steps;
+mod validate;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use orlop_crds::{
-    DatabaseTier, DatabaseTierStatus, Reason,
-    database_tier::{MongoDb, Primary},
-};
+use orlop_crds::{DatabaseTierStatus, Reason};
 use serde_json::Value;
 
-pub(super) use self::binding::SCHEME;
 pub(crate) use self::binding::directory;
-pub use self::protocol::{Address, Command, Node, Primary as PrimaryView, Reading, Role};
+pub(super) use self::{
+    binding::SCHEME,
+    validate::{ValidatedMongoDb, validate},
+};
 use self::{
-    group::{Goal, Group, Step},
+    group::{Group, Step},
+    layout::Set,
     protocol::{MongoDbSource, MongoDbTask},
-    status::View,
+};
+pub use self::{
+    layout::{SEEDS_MAX, parts, pod_name},
+    protocol::{
+        Address, Cluster, Command, Failure, Members, Node, Part, Primary as PrimaryView, Reading,
+        Role, Work,
+    },
 };
 use super::keys::Keys;
+pub use crate::kinds::tier::nodes::NODES_MAX;
 use crate::{
-    Action, Invalid, Kind, Object, ObjectName, Observed, Password, Report, Settings, Writes,
+    Action, Kind, Object, ObjectName, Observed, Password, Report, Writes,
     engine::{present_reason, soon},
-    kinds::tier::{
-        self, Credential, Credentials, Storage, Tier,
-        nodes::{self, NodeSettings, Nodes, Recorded},
-        restarts,
-    },
+    kinds::tier::{self, Credential, Credentials, Tier, nodes::Nodes, restarts},
     kube::{diagnosis, labels},
 };
 
-pub use crate::kinds::tier::nodes::NODES_MAX;
-
 pub const PORT: u16 = 27017;
-/// Name of the replica set. Its certificate keeps it apart from all others.
-pub const SET_NAME: &str = "rs0";
 /// User of the clients, in the database `admin`.
 pub const USER: &str = "app";
 /// Database in the address. Clients may use others too.
 pub const DATABASE: &str = "app";
-/// Key of the password of the clients, in the binding and in the Secret with all credentials.
-pub const PASSWORD: &str = "password";
 
+/// Key of the password of the clients, in the binding and in the Secret with all credentials.
+const PASSWORD: &str = "password";
 const CREDENTIALS: [Credential; 1] = [Credential {
     key: PASSWORD,
     published: Some(PASSWORD),
 }];
-/// Node 1 of the database `reviews` is `reviews-mongo1`.
-const WORD: &str = "mongo";
-/// An idle `mongod` uses 210 MiB, and its smallest cache has 256 MiB.
-const MEMORY_MIN: u64 = 512 << 20;
 
-/// MongoDB that Orlop runs.
-#[derive(Clone, Debug)]
-pub(super) struct ValidatedMongoDb {
-    pub(super) nodes: Nodes,
-    /// Value of the annotation that asks for a switchover.
-    switchover: Option<String>,
-}
-
-/// Name of the pod of a node.
-#[must_use]
-pub fn pod_name(database: &str, index: u8) -> String {
-    format!("{}-0", nodes::set_name(database, WORD, index))
-}
-
-pub(super) fn validate(
-    object: &DatabaseTier,
-    declared: &MongoDb,
-    tier: &Tier,
-    settings: &Settings,
-) -> Result<ValidatedMongoDb, Invalid> {
-    let MongoDb {
-        image,
-        members: _,
-        storage,
-        storage_class_name,
-        resources,
-    } = declared;
-    if object.spec.backup.is_some() {
-        let message =
-            "must not be set with `mongodb`, because Orlop makes backups only of PostgreSQL";
-        return Err(Invalid::new("spec.backup", message));
-    }
-    let node_settings = NodeSettings {
-        field: "spec.mongodb",
-        word: WORD,
-        image: (image.as_ref(), &settings.images.mongodb),
-        count: ("members", declared.members(), &[1, 3, 5]),
-        storage: (storage.as_ref(), MongoDb::DEFAULT_STORAGE),
-        class: storage_class_name.as_ref(),
-        resources: resources.as_ref(),
-        default_memory: "1Gi",
-    };
-    let effective = object.status.as_ref().and_then(|it| it.effective.as_ref());
-    let recorded = effective.map(|it| Recorded {
-        image: &it.image,
-        storage: Storage::new(&it.storage, it.storage_class_name.as_ref()),
-        // MongoDB has the list of the members, and node 0 is always in it.
-        members: 1,
-    });
-    let nodes = node_settings.validate(tier, recorded, &object.spec.pods, settings)?;
-    let limit = resources
-        .as_ref()
-        .and_then(|it| it.limits.as_ref()?.memory.as_ref());
-    if limit.is_some() && nodes.memory < MEMORY_MIN {
-        let message =
-            "must be at least 512Mi, because MongoDB needs that for itself and its smallest cache";
-        return Err(Invalid::new(
-            "spec.mongodb.resources.limits.memory",
-            message,
-        ));
-    }
-    let annotations = object.metadata.annotations.as_ref();
-    let switchover = annotations.and_then(|it| it.get(Primary::SWITCHOVER_ANNOTATION));
-    Ok(ValidatedMongoDb {
-        nodes,
-        switchover: switchover.cloned(),
-    })
+/// What all parts of the plan for a MongoDB read.
+struct Pass<'a> {
+    mongodb: &'a ValidatedMongoDb,
+    /// The nodes of the first shard, with the image that all pods get.
+    base: Nodes,
+    sets: Vec<Set<'a>>,
+    /// `None` without a recent one.
+    reading: Option<&'a Reading>,
+    credentials: Credentials,
+    observed: &'a Observed,
+    now: Timestamp,
 }
 
 /// Name of the Secret with the certificate of the nodes.
@@ -136,172 +79,223 @@ pub(super) fn keys_name(tier: &Tier) -> String {
     tier.object_name("mongo-keys")
 }
 
-/// Host names for a new certificate, unless one is stored. One wildcard covers all future members.
-pub(super) fn missing_certificate(nodes: &Nodes, observed: &Observed) -> Option<Vec<String>> {
-    let (tier, domain) = (&nodes.tier, &nodes.cluster_domain);
-    let members = format!("*.{}", tier.object_name("nodes"));
-    Keys::missing_certificate(tier, &keys_name(tier), &[members], domain, observed)
-}
+impl ValidatedMongoDb {
+    /// The claims to read. Those of the config servers keep their size.
+    pub(super) fn claims(&self, observed: &Observed) -> Vec<ObjectName> {
+        let shards =
+            (0..self.shards.unwrap_or(1)).map(|it| layout::nodes(&self.nodes, Part::Shard(it)));
+        shards.flat_map(|it| it.claims(observed)).collect()
+    }
 
-/// `None` until the certificate is stored: before that, each pass generates another one.
-pub(super) fn source(nodes: &Nodes, observed: &Observed) -> Option<MongoDbSource> {
-    let (authority, identity) = Keys::stored_identity(&keys_name(&nodes.tier), observed)?;
-    let address = |index| {
-        let pod = nodes.pod_name(index);
-        Address {
-            index,
-            ip: observed.pod(&pod).and_then(diagnosis::address),
-            pod,
-        }
-    };
-    Some(MongoDbSource {
-        nodes: (0..existing(nodes, observed)).map(address).collect(),
-        authority,
-        identity,
-    })
+    /// Host names for a new certificate, unless one is stored. One wildcard covers all future nodes.
+    pub(super) fn missing_certificate(&self, observed: &Observed) -> Option<Vec<String>> {
+        let (tier, domain) = (&self.nodes.tier, &self.nodes.cluster_domain);
+        let nodes = format!("*.{}", tier.object_name("nodes"));
+        Keys::missing_certificate(tier, &keys_name(tier), &[nodes], domain, observed)
+    }
+
+    /// `None` until the certificate is stored: before that, each pass generates another one.
+    pub(super) fn source(&self, observed: &Observed) -> Option<MongoDbSource> {
+        let (authority, identity) = Keys::stored_identity(&keys_name(&self.nodes.tier), observed)?;
+        let addresses = |part| {
+            let nodes = layout::nodes(&self.nodes, part);
+            (0..layout::existing(&nodes, observed)).map(move |index| {
+                let pod = nodes.pod_name(index);
+                Address {
+                    part,
+                    index,
+                    ip: observed.pod(&pod).and_then(diagnosis::address),
+                    pod,
+                }
+            })
+        };
+        let shards = self
+            .shards
+            .map(|_| layout::existing_shards(&self.nodes, observed));
+        let sharding = self.recorded.sharding.as_ref();
+        Some(MongoDbSource {
+            nodes: parts(shards).into_iter().flat_map(addresses).collect(),
+            authority,
+            identity,
+            collections: self
+                .collections
+                .iter()
+                .map(|(name, _)| name.clone())
+                .collect(),
+            looks_for_clients: self.shards > Some(1)
+                && sharding.is_some_and(|it| it.converted && it.shards < 2),
+        })
+    }
 }
 
 pub(super) fn plan(
     mongodb: &ValidatedMongoDb,
-    recorded: Option<&DatabaseTierStatus>,
     observed: &Observed,
     now: Timestamp,
 ) -> Report<DatabaseTierStatus> {
-    let (declared, tier) = (&mongodb.nodes, &mongodb.nodes.tier);
-    let snapshot = observed.snapshots.mongodb.as_ref();
-    let group = snapshot
-        .and_then(|it| it.recent(now))
-        .map(|reading| Group { reading });
-    let (existing, has_run) = (
-        existing(declared, observed),
-        recorded.is_some_and(|it| it.primary.is_some()),
-    );
-    let count = group.map_or(existing, |it| it.nodes(declared.wanted, existing, has_run));
-    let count = count.clamp(declared.wanted, NODES_MAX);
-
+    let (tier, recorded) = (&mongodb.nodes.tier, Some(&mongodb.recorded));
+    let reading = observed
+        .snapshots
+        .mongodb
+        .as_ref()
+        .and_then(|it| it.recent(now));
     let keys = Keys::with_identity(keys_name(tier), observed);
     let config = keys.fingerprint(&Value::Null);
-    let sets = |nodes: &Nodes| build::stateful_sets(nodes, count, (&keys, &config), observed);
-    let nodes = &declared.keep_rendering(observed, sets);
-    let view = View {
-        nodes,
-        count,
-        group,
+    let sets = |base: &Nodes| layout::sets(mongodb, base, reading, observed);
+    let stateful_sets = |sets: &[Set<'_>]| build::stateful_sets(sets, (&keys, &config), observed);
+    let base = mongodb
+        .nodes
+        .keep_rendering(observed, |base| stateful_sets(&sets(base)));
+    let credentials = Credentials::of(tier, &CREDENTIALS, observed);
+    let pass = &Pass {
+        mongodb,
+        sets: sets(&base),
+        base,
+        reading,
+        credentials,
         observed,
         now,
     };
-    let credentials = Credentials::of(tier, &CREDENTIALS, observed);
-    let entries = binding::of_own(nodes, credentials.get(PASSWORD), keys.authority());
-    let endpoint = entries
-        .get(binding::URI)
-        .and_then(|it| binding::endpoint(it));
+
+    let mut status = status::of(pass);
+    let entry = pass.set(
+        status
+            .sharding
+            .as_ref()
+            .map_or(Part::Shard(0), |_| Part::Routers),
+    );
+    let entries =
+        entry.map(|it| binding::of_own(it, pass.credentials.get(PASSWORD), keys.authority()));
+    status.endpoint = entries
+        .as_ref()
+        .and_then(|it| binding::endpoint(it.get(binding::URI)?));
     let mut objects = vec![
-        credentials.auth(tier, BTreeMap::new()).into(),
+        pass.credentials.auth(tier, BTreeMap::new()).into(),
         keys.secret(tier).into(),
-        tier::binding(tier, entries).into(),
-        tier::headless(tier, build::ROLE, &build::PORTS).into(),
     ];
-    objects.extend(sets(nodes).into_iter().map(Object::from));
-    let answered = snapshot.and_then(|it| it.answer.as_ref());
-    let were_ready = answered.is_some_and(|it| nodes.were_ready(count, it.at, observed));
-    let (budget, keep) = budget(&view, were_ready);
-    objects.extend(budget);
+    objects.extend(entries.map(|it| tier::binding(tier, it).into()));
+    objects.push(tier::headless(tier, None, &build::PORTS).into());
+    objects.extend(stateful_sets(&pass.sets).into_iter().map(Object::from));
+    let keep = pass.add_budgets(&mut objects);
     let mut writes = Writes::new(objects, keep, recorded, observed);
 
     let restarts = restarts::of(&writes, observed);
-    let outdated: BTreeSet<_> = (0..count)
-        .filter(|it| restarts.outdated.contains(&nodes.pod_name(*it)))
-        .collect();
-    let goal = Goal {
-        members: nodes.wanted,
-        nodes: count,
-        credentials: &credentials.fingerprint(),
-        switchover: mongodb.switchover.as_deref(),
-        outdated: &outdated,
-        is_calm: were_ready && !restarts.is_running,
-    };
-    let step = group.and_then(|it| it.step(&goal));
-    // With a new certificate, a restarted member could not reach the others.
-    if count > 1 && observed.stateful_sets().all(|set| has_config(set, &config)) {
-        let allowed = (0..count).find(|node| step == Some(Step::Restart(*node)));
-        restarts::delay(
-            &mut writes,
-            allowed.map(|it| nodes.pod_name(it)).as_deref(),
-            observed,
-        );
+    let steps = steps::of(pass, &restarts);
+    // With a new certificate, a restarted node could not reach the others.
+    if observed.stateful_sets().all(|set| has_config(set, &config)) {
+        restarts::delay_unless(&mut writes, |pod| pass.may_restart(pod, &steps), observed);
     }
-    let task = step.and_then(|step| task(&view, step, &credentials));
+    let is_restarting = restarts.is_running || !restarts.outdated.is_empty();
+    let were_ready = pass.sets.iter().all(|set| pass.were_ready(set));
+    let cluster = reading.and_then(|it| it.cluster.as_ref());
+    let todo = cluster.and_then(|it| sharding::todo(pass, it, were_ready && !is_restarting));
+    let (of_shards, command) = todo.map_or((None, None), |it| (Some(it.cause), it.command));
+    let actions = pass.actions(&steps, command);
     // A refused write stops the commands of its pass, and an expansion may be refused for ever.
-    if task.is_none() {
-        writes.list.extend(nodes.volumes.writes(tier, observed));
+    if actions.is_empty() {
+        writes.list.extend(pass.base.volumes.writes(tier, observed));
     }
-    let readiness = view.readiness(step, !outdated.is_empty() || restarts.is_running);
+    let readiness = status::readiness(pass, &steps, of_shards, is_restarting);
     // Failed probes are not watched, and an answer becomes newer than the start of a pod without a change.
     let is_settled =
-        present_reason(readiness.as_ref(), recorded) == Some(Reason::Available) && were_ready;
+        were_ready && present_reason(readiness.as_ref(), recorded) == Some(Reason::Available);
     Report {
-        actions: Vec::from_iter(task.map(|it| Action::MongoDb(Box::new(it)))),
+        actions,
         wake_at: (!is_settled).then(|| soon(now)),
-        ..Report::new(view.status(endpoint, recorded), readiness, writes)
+        ..Report::new(status, readiness, writes)
     }
 }
 
-/// The disruption budget, or its name if the existing one must stay. After a restart of the operator it
-/// stays until the first poll.
-fn budget(view: &View<'_>, were_ready: bool) -> (Option<Object>, Option<ObjectName>) {
-    let (nodes, name) = (view.nodes, &view.nodes.tier.name);
-    let exists = view.observed.get(Kind::PodDisruptionBudget, name).is_some();
-    if view.count == 1 {
-        // A budget would keep its Kubernetes node from being drained.
-        (None, None)
-    } else if exists && view.observed.snapshots.mongodb.is_none() {
-        (None, Some(ObjectName::new(Kind::PodDisruptionBudget, name)))
-    } else {
-        let is_complete = were_ready && view.group.is_some_and(Group::is_complete);
-        (
-            Some(nodes.budget(view.count, build::ROLE, is_complete).into()),
-            None,
-        )
+impl<'a> Pass<'a> {
+    fn tier(&self) -> &Tier {
+        &self.base.tier
     }
-}
 
-/// `None` for a step that is no command.
-fn task(view: &View<'_>, step: Step, credentials: &Credentials) -> Option<MongoDbTask> {
-    let hosts = |count: u8| (0..count).map(|node| member(view.nodes, node)).collect();
-    let leader = view.group?.leader();
-    let command = match step {
-        Step::Initiate => Command::Initiate {
-            hosts: hosts(view.nodes.wanted),
-        },
-        Step::SetUser => Command::SetUser {
-            password: Password::new(credentials.get(PASSWORD).to_owned()),
-            fingerprint: credentials.fingerprint(),
-        },
-        Step::Resize(members) => Command::Reconfigure {
-            version: leader?.view.version,
-            hosts: hosts(members),
-        },
-        Step::HandOver => Command::StepDown {
-            term: leader?.view.term,
-        },
-        Step::Restart(_) => return None,
-    };
-    Some(MongoDbTask {
-        source: source(view.nodes, view.observed)?,
-        node: leader.map_or(0, |it| it.node),
-        command,
-    })
-}
+    fn set(&self, part: Part) -> Option<&Set<'a>> {
+        self.sets.iter().find(|it| it.part == part)
+    }
 
-/// Host and port of a node, as the members and the clients know it.
-fn member(nodes: &Nodes, index: u8) -> String {
-    format!("{}:{PORT}", nodes.host(index))
-}
+    /// Whether all pods of a part are ready, and were so before the last answer.
+    fn were_ready(&self, set: &Set<'_>) -> bool {
+        let answer = self
+            .observed
+            .snapshots
+            .mongodb
+            .as_ref()
+            .and_then(|it| it.answer.as_ref());
+        answer.is_some_and(|it| set.nodes.were_ready(set.count, it.at, self.observed))
+    }
 
-/// Number of the nodes up to the last one with a StatefulSet.
-fn existing(nodes: &Nodes, observed: &Observed) -> u8 {
-    let last = (0..NODES_MAX).rfind(|it| observed.stateful_set(&nodes.set_name(*it)).is_some());
-    last.map_or(0, |it| it + 1)
+    /// Whether the spec has no shards, but the volumes are those of a shard, with a part of the data.
+    fn lacks_routers(&self, set: &Set<'_>) -> bool {
+        self.mongodb.shards.is_none()
+            && set
+                .group
+                .and_then(Group::leader)
+                .is_some_and(|it| it.view.was_shard)
+    }
+
+    fn set_user(&self) -> Command {
+        Command::SetUser {
+            password: Password::new(self.credentials.get(PASSWORD).to_owned()),
+            fingerprint: self.credentials.fingerprint(),
+        }
+    }
+
+    /// A single node has nothing to wait for.
+    fn may_restart(&self, pod: &str, steps: &[Option<Step>]) -> bool {
+        self.sets.iter().zip(steps).any(|(set, step)| match step {
+            Some(Step::Restart(node)) => set.nodes.pod_name(*node) == pod,
+            _ => set.count == 1 && set.nodes.pod_name(0) == pod,
+        })
+    }
+
+    /// Adds a disruption budget for each part with several nodes. That of a single one would keep its
+    /// Kubernetes node from being drained. Returns the names of the budgets that stay as they are, because
+    /// the nodes were not polled yet.
+    fn add_budgets(&self, objects: &mut Vec<Object>) -> Vec<ObjectName> {
+        let mut kept = Vec::new();
+        for set in self.sets.iter().filter(|it| it.count > 1) {
+            let name = ObjectName::new(Kind::PodDisruptionBudget, &set.nodes.name);
+            if self.observed.snapshots.mongodb.is_none()
+                && self.observed.get(name.kind, &name.name).is_some()
+            {
+                kept.push(name);
+            } else {
+                let has_data =
+                    set.part == Part::Routers || set.group.is_some_and(Group::is_complete);
+                let is_complete = has_data && self.were_ready(set);
+                objects.push(
+                    set.nodes
+                        .budget(set.count, Some(&set.part.name()), is_complete)
+                        .into(),
+                );
+            }
+        }
+        kept
+    }
+
+    /// The commands for the steps of the replica sets, and one for a router.
+    fn actions(&self, steps: &[Option<Step>], for_router: Option<Command>) -> Vec<Action> {
+        let of_sets = self.sets.iter().zip(steps);
+        let of_sets = of_sets
+            .filter_map(|(set, step)| Some((set.part, steps::command(self, set, (*step)?)?)));
+        let router = self
+            .reading
+            .and_then(|it| it.cluster.as_ref())
+            .map(|it| it.router);
+        let commands = of_sets.chain(router.zip(for_router).map(|it| (Part::Routers, it)));
+        let action = |(part, (node, command))| {
+            let source = self.mongodb.source(self.observed)?;
+            Some(Action::MongoDb(Box::new(MongoDbTask {
+                source,
+                part,
+                node,
+                command,
+            })))
+        };
+        commands.filter_map(action).collect()
+    }
 }
 
 fn has_config(set: &StatefulSet, config: &str) -> bool {

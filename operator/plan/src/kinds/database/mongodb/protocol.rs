@@ -5,6 +5,8 @@ use std::{
     net::IpAddr,
 };
 
+use orlop_crds::database_tier::KeyField;
+
 use crate::{Password, ReadFailure, Source};
 
 /// The nodes of one database.
@@ -16,10 +18,37 @@ pub struct MongoDbSource {
     /// Certificate and key of the nodes, as PEM. With them the operator counts as a member, and so
     /// needs no user. A node accepts the first user only from its own pod.
     pub identity: Password,
+    /// Collections whose shard keys are read, each as `database.collection`.
+    pub collections: Vec<String>,
+    /// Whether to read [`Reading::has_direct_clients`].
+    pub looks_for_clients: bool,
+}
+
+/// Nodes with the same task. A database without shards has only `Shard(0)`. They restart in this order,
+/// which MongoDB requires for a new version.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Part {
+    /// The replica set that knows which shard has which data.
+    Config,
+    Shard(u8),
+    Routers,
+}
+
+impl Part {
+    /// Name of the replica set and of the shard, and label of the pods.
+    #[must_use]
+    pub fn name(self) -> String {
+        match self {
+            Self::Config => "rsconfig".to_owned(),
+            Self::Shard(index) => format!("rs{index}"),
+            Self::Routers => "mongos".to_owned(),
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Address {
+    pub part: Part,
     /// Number of the node, which is also its `_id` in the replica set.
     pub index: u8,
     pub pod: String,
@@ -31,8 +60,53 @@ impl Source for MongoDbSource {
     type Reading = Reading;
 }
 
-/// The answers of one poll, by the number of the node. They contain no figure that changes at rest.
-pub type Reading = BTreeMap<u8, Node>;
+/// The answers of one poll. They contain no figure that changes at rest.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Reading {
+    pub sets: BTreeMap<Part, Members>,
+    /// `None` if no router answers.
+    pub cluster: Option<Cluster>,
+    /// Whether a client is connected to the first shard, and not to a router.
+    pub has_direct_clients: bool,
+}
+
+/// The nodes of one replica set that have a pod, by their numbers.
+pub type Members = BTreeMap<u8, Node>;
+
+/// What the config servers know.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Cluster {
+    /// Number of the first router that answers.
+    pub router: u8,
+    /// Number of shards, including one that is being removed.
+    pub shards: u8,
+    /// Whether the last shard is being removed. That cannot be taken back.
+    pub is_draining: bool,
+    /// Fingerprint of the password of the clients. `None` without their user.
+    pub credentials: Option<String>,
+    /// The keys of those of the asked collections that are sharded.
+    pub keys: BTreeMap<String, Vec<KeyField>>,
+    pub work: Work,
+}
+
+/// Commands for shards and collections can take hours, so they run beside the passes, one at a time.
+/// This state is lost with the operator, which then sends the command again.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Work {
+    pub is_running: bool,
+    /// Chunks, collections and databases on the shard that is being removed.
+    pub remaining: Option<i64>,
+    /// Why the last command has failed.
+    pub failure: Option<Failure>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    pub command: Command,
+    pub message: String,
+    /// Whether MongoDB has found the command itself wrong, so that waiting cannot help.
+    pub is_invalid: bool,
+}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Node {
@@ -75,12 +149,17 @@ pub struct Primary {
     pub followers: BTreeSet<u8>,
     /// Fingerprint of the password of the clients. `None` without their user.
     pub credentials: Option<String>,
+    /// Whether the replica set has ever been added as a shard.
+    pub was_shard: bool,
+    /// Whether it has a database of clients.
+    pub has_data: bool,
 }
 
 /// A command for one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MongoDbTask {
     pub source: MongoDbSource,
+    pub part: Part,
     pub node: u8,
     pub command: Command,
 }
@@ -99,4 +178,10 @@ pub enum Command {
         password: Password,
         fingerprint: String,
     },
+    /// For a router. `host` are the members of the replica set, with commas between them.
+    AddShard { shard: u8, host: String },
+    /// For a router. Each repetition makes a step, and the last one removes the empty shard.
+    RemoveShard { shard: u8 },
+    /// For a router. It also creates the index of the key.
+    ShardCollection { name: String, key: Vec<KeyField> },
 }

@@ -67,6 +67,7 @@ impl NodeSettings<'_> {
         let memory = memory(&resources).unwrap_or(default_memory);
         Ok(Nodes {
             tier: tier.clone(),
+            name: tier.name.clone(),
             word: self.word,
             existing_image,
             image,
