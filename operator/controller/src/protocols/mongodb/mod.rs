@@ -183,8 +183,8 @@ async fn request(
             let request = doc! {
                 verb: USER,
                 "pwd": password.reveal(),
-                // They allow everything with data and indexes, and nothing with users, members or shards.
-                "roles": ["readWriteAnyDatabase", "dbAdminAnyDatabase"],
+                // They allow everything with data and indexes, and no change of users, members or shards.
+                "roles": ["readWriteAnyDatabase", "dbAdminAnyDatabase", "clusterMonitor"],
                 "customData": {"credentials": fingerprint},
                 "writeConcern": {"w": "majority", "wtimeout": WAIT_SECS * 1000},
             };

@@ -97,6 +97,9 @@ pub(super) fn todo(pass: &Pass<'_>, cluster: &Cluster, is_calm: bool) -> Option<
         );
         todo.cause = tier.cause(reason, detail);
     }
+    if todo.cause.reason == Reason::InvalidSpec {
+        "correct `mongodb.collections`".clone_into(&mut todo.cause.fix);
+    }
     Some(todo)
 }
 
