@@ -64,10 +64,7 @@ pub(crate) const VERB: Verb = Verb {
                 "delivery",
                 "Argo CD, Terraform modules and the scripts for GitHub",
             ),
-            (
-                "documents",
-                "MongoDB with twenty kills, a cut zone, lost volumes, and more and fewer shards",
-            ),
+            ("documents", "MongoDB with kills, a cut zone and shards"),
             (
                 "environments",
                 "Isolation during a release, a failover and a backup, and 200 namespaces",
@@ -115,10 +112,7 @@ pub(crate) const VERB: Verb = Verb {
                 "variants",
                 "Live tests of what `test` proves with quicker tests",
             ),
-            (
-                "--from COMMIT",
-                "For upgrade: only from this released commit",
-            ),
+            ("--from COMMIT", "For upgrade: only from this release"),
             ("--like CONDITION", "For clusters: only with this condition"),
         ],
     }),

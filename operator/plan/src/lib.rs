@@ -99,8 +99,7 @@ impl Images {
         let Self {
             edge,
             postgres,
-            // It is the official image, so the pull Secrets for Orlop's images are not for its registry.
-            mongodb: _,
+            mongodb,
             rabbitmq,
             valkey,
             worker,
@@ -121,7 +120,9 @@ impl Images {
             kafka_runtime,
         ];
         let registry = |image: &String| Some(image.rsplit_once('/')?.0.to_owned());
-        all.into_iter().filter_map(registry).collect()
+        // Only a mirror of MongoDB needs the pull Secrets of Orlop's images.
+        let mirror = Some(mongodb).filter(|it| !it.starts_with("docker.io/library/"));
+        all.into_iter().chain(mirror).filter_map(registry).collect()
     }
 
     /// Orlop's own images of one version: `REGISTRY/orlop-edge:VERSION` and so on.

@@ -212,8 +212,13 @@ impl View<'_> {
     /// Why a pod fails, or that not all are ready.
     fn missing_pod(self) -> Option<RootCause> {
         let (Set { nodes, count, .. }, observed) = (self.set, self.pass.observed);
-        let pods = (0..*count).filter_map(|node| observed.pod(&nodes.pod_name(node)));
-        let failure = diagnosis::diagnose(None, &pods.collect::<Vec<_>>(), observed, self.pass.now);
+        let diagnose = |node| {
+            let events =
+                observed.events_of(&ObjectName::new(Kind::StatefulSet, &nodes.set_name(node)));
+            let pod = Vec::from_iter(observed.pod(&nodes.pod_name(node)));
+            diagnosis::diagnose(None, &pod, &events, self.pass.now)
+        };
+        let failure = (0..*count).filter_map(diagnose).min();
         // The port of a node opens only after its recovery, and that of a router only with the config servers.
         let is_slow = |it: &Cause| matches!(it.reason, Reason::Starting | Reason::ProbeFailing);
         if let Some(Cause { reason, message }) = failure.filter(|it| !is_slow(it)) {
