@@ -255,6 +255,14 @@ fn a_database_can_get_and_lose_standbys_and_backups() {
 }
 
 #[test]
+fn a_mongodb_can_get_shards_but_keeps_them_and_its_engine() {
+    let (plain, sharded) = (json!({"mongodb": {}}), json!({"mongodb": {"shards": 1}}));
+    assert_change("DatabaseTier", &plain, &sharded, false);
+    assert_change("DatabaseTier", &sharded, &plain, true);
+    assert_change("DatabaseTier", &plain, &json!({"postgres": {}}), true);
+}
+
+#[test]
 fn a_backup_keeps_its_database() {
     let spec = json!({"database": "a"});
     assert_change("Backup", &spec, &spec, false);

@@ -205,7 +205,9 @@ fn one_value_names_the_registry_of_all_default_images() {
     let (own, others): (Vec<_>, Vec<_>) = images
         .map(|image| image.as_str().unwrap())
         .partition(|image| image.starts_with("registry.example:5000/team/orlop-"));
-    assert_eq!((own.len(), others), (9, vec!["valkey/valkey:9"]));
+    // MongoDB's image is the official one, which nobody pushes to that registry with Orlop's.
+    let expected = vec!["docker.io/library/mongo:8.0.26", "valkey/valkey:9"];
+    assert_eq!((own.len(), others), (9, expected));
 }
 
 #[test]

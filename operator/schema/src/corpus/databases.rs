@@ -29,6 +29,7 @@ pub(super) fn mongodb() -> Vec<Relation<'static>> {
             json!(2),
             Some("spec.mongodb.members"),
         ),
+        ("/spec/mongodb/shards", json!(null), Some("spec.mongodb")),
         ("/spec/deletion", json!("Delete"), None),
     ]
     .into_iter()
