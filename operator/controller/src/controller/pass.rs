@@ -77,7 +77,16 @@ impl<K: Primary> Controller<K> {
                     .notice(object.status(), &status)
                     .into_iter()
                     .collect();
-                Outcome::Failed(failure)
+                let actions = if failure.allows_actions() {
+                    actions
+                } else {
+                    Vec::new()
+                };
+                let performed = self.perform(key, actions).await;
+                performed.map_or_else(
+                    |error| Outcome::Error(error.into()),
+                    |()| Outcome::Failed(failure),
+                )
             }
             Err(Stop::Stale) => return self.end(key, effects, None, Outcome::Stale),
             Err(Stop::Unclear(error)) => {

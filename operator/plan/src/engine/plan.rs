@@ -13,8 +13,8 @@ use crate::{
 #[derive(Clone, Debug, PartialEq)]
 pub struct Plan<S> {
     pub writes: Vec<Write>,
-    /// Commands for data services, sent in order after all writes. The first failure stops the
-    /// rest.
+    /// Commands for data services, sent in order after all writes, or after a write whose failure
+    /// [allows them](Failure::allows_actions). The first failure stops the rest.
     pub actions: Vec<Action>,
     pub status: S,
     /// Time of the next pass if nothing changes before.
@@ -79,6 +79,14 @@ pub enum Failure {
 }
 
 impl Failure {
+    /// Whether the commands of the pass are still sent. A storage class may refuse a larger volume for
+    /// ever, and the data service must still be repaired. So a kind with commands writes claims after
+    /// all that its commands need.
+    #[must_use]
+    pub fn allows_actions(&self) -> bool {
+        matches!(self, Self::Refused { target, .. } if target.kind == crate::Kind::PersistentVolumeClaim)
+    }
+
     /// Reason, failed object and detail of the root cause.
     pub(super) fn parts(&self) -> (Reason, &ObjectName, String) {
         match self {

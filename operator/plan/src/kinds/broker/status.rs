@@ -166,8 +166,7 @@ impl Pass<'_> {
         mut report: Report<BrokerTierStatus>,
         has_failed_poll: bool,
     ) -> Report<BrokerTierStatus> {
-        // A refused write stops the commands of its pass, and an expansion may be refused for ever.
-        if let Some(nodes) = self.broker.nodes().filter(|_| report.actions.is_empty()) {
+        if let Some(nodes) = self.broker.nodes() {
             let claims = nodes.volumes.writes(&nodes.tier, self.observed);
             report.writes.list.extend(claims);
         }

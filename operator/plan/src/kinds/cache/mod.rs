@@ -184,12 +184,9 @@ fn plan(
     };
     let restart = step.and_then(|step| step.restart.as_deref());
     restarts::delay(&mut writes, restart, observed);
-    // A refused write stops the commands of its pass, and an expansion may be refused for ever.
-    if step.is_none_or(|step| step.actions.is_empty()) {
-        writes
-            .list
-            .extend(cache.volumes.writes(&cache.tier, observed));
-    }
+    writes
+        .list
+        .extend(cache.volumes.writes(&cache.tier, observed));
 
     let view = View {
         cache,
