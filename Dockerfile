@@ -6,6 +6,10 @@
 
 # Its libc must not be newer than that of the images.
 ARG ORLOP_RUST_IMAGE=docker.io/library/rust:1.95-slim-bookworm
+# Its micromamba downloads the tools for the backups of MongoDB. Without those, any image will do.
+ARG ORLOP_MICROMAMBA_IMAGE=docker.io/mambaorg/micromamba:2
+
+FROM ${ORLOP_MICROMAMBA_IMAGE} AS micromamba
 
 FROM ${ORLOP_RUST_IMAGE} AS build
 RUN apt-get update && apt-get install --yes --no-install-recommends rsync
@@ -18,6 +22,8 @@ ARG ORLOP_DEBIAN_SECURITY_MIRROR
 # rsync gives a new time to exactly those files whose content has changed.
 RUN --mount=type=cache,id=orlop-crates,target=/usr/local/cargo/registry,sharing=locked \
     --mount=type=cache,id=orlop-checkouts,target=/checkouts,sharing=locked \
+    --mount=type=bind,from=micromamba,source=/usr/bin,target=/opt/micromamba \
+    export PATH="$PATH:/opt/micromamba" && \
     checkout="/checkouts/$(uname -m)" && \
     rsync --recursive --checksum --delete --exclude=/target /context/ "$checkout" && \
     cd "$checkout" && \

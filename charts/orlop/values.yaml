@@ -14,6 +14,8 @@ images:
   postgres: orlop.dev/orlop-postgres:0.2.0
   # -- Image of MongoDB 8.0, for DatabaseTiers that declare no image.
   mongodb: docker.io/library/mongo:8.0.26
+  # -- Image of the backup server of a MongoDB, and of the Jobs that restore it.
+  mongodbBackup: orlop.dev/orlop-mongodb-backup:0.2.0
   # -- Image of RabbitMQ, for BrokerTiers that declare no image.
   rabbitmq: orlop.dev/orlop-rabbitmq:0.2.0
   # -- Image of CacheTiers that declare no image.

@@ -2,6 +2,7 @@
 
 mod backups;
 mod mongodb;
+mod restores;
 
 use std::collections::BTreeMap;
 
@@ -12,6 +13,7 @@ use serde::{Deserialize, Serialize};
 pub use self::{
     backups::{Backups, BackupsStatus, RestoreDrill, S3Store, Store, VolumeStore},
     mongodb::{KeyField, MongoDb, ShardedCollection, ShardingStatus},
+    restores::{OldData, RestoreRecord, RestoreStep},
 };
 use crate::{
     Quantity,
@@ -51,10 +53,6 @@ use crate::{
         "message": "`backup` must not be set with `external`, because Orlop does not run that database"
     },
     {
-        "rule": "!(has(self.mongodb) && has(self.backup))",
-        "message": "`backup` must not be set with `mongodb`, because Orlop makes backups only of PostgreSQL"
-    },
-    {
         "rule": "has(self.postgres) == has(oldSelf.postgres) && has(self.mongodb) == has(oldSelf.mongodb)",
         "message": "`postgres`, `mongodb` and `external` cannot be replaced by each other, because the data would not move; create another database"
     }
@@ -72,7 +70,7 @@ pub struct DatabaseTierSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external: Option<ExternalDatabase>,
 
-    /// Backups, which a Restore needs. Only allowed with `postgres`. Default: none.
+    /// Backups, which a Restore needs. Not allowed with `external`. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<Backups>,
 
@@ -287,47 +285,6 @@ impl Primary {
     /// Annotation of a DatabaseTier that asks for a switchover. Its value is [`Self::since`], so it
     /// does nothing once another node is the primary.
     pub const SWITCHOVER_ANNOTATION: &str = "orlop.dev/switchover";
-}
-
-/// Progress of a restore.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct RestoreRecord {
-    /// Name of the Restore.
-    pub name: String,
-    /// UID of the Restore.
-    pub uid: String,
-    /// `Stopping`: the standbys stop. `Replacing`: the primary stops, and a Job replaces its data.
-    /// `Starting`: that node starts again. `Ended`: the standbys follow it.
-    pub step: RestoreStep,
-    /// Number of the node whose data is replaced.
-    pub node: u8,
-    /// What the Job has restored.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub result: Option<String>,
-    /// Why the restore has failed.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub failure: Option<String>,
-}
-
-/// Step of a restore.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(inline)]
-pub enum RestoreStep {
-    Stopping,
-    Replacing,
-    Starting,
-    Ended,
-}
-
-/// Data that a restore has replaced.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct OldData {
-    /// Name of the Restore.
-    pub restore: String,
-    /// Number of the node whose volume has the data.
-    pub node: u8,
 }
 
 /// Values in use, including the defaults and the values that cannot be changed.

@@ -1,7 +1,7 @@
 //! Restore: replaces the data of a database by an earlier state, once.
 
 use kube::CustomResource;
-use orlop_contract::postgres::Recovery;
+use orlop_contract::backup::Recovery;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -95,7 +95,7 @@ pub struct RestoreTarget {
     #[schemars(length(min = 1, max = 52), regex(pattern = rules::HEADER_WORD))]
     pub backup: Option<String>,
 
-    /// Name that a client gave to `pg_create_restore_point`. The newest point of this name is used.
+    /// Name that a client of PostgreSQL gave to `pg_create_restore_point`. The newest point of this name is used.
     /// Exactly one of `time`, `backup` and `point` must be set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
@@ -138,4 +138,10 @@ pub struct RestoreRoute {
     pub secret_name: String,
     /// The backup, and how far the log is replayed after it.
     pub recovery: Recovery,
+    /// The store, which the Job of a MongoDB reads itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub store: Option<Store>,
+    /// Name of the DatabaseTier that has written that store.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub database: Option<String>,
 }

@@ -41,7 +41,7 @@ spec:
             description: "Desired state of the database: exactly one of `postgres`, `mongodb` and `external`."
             properties:
               backup:
-                description: "Backups, which a Restore needs. Only allowed with `postgres`. Default: none."
+                description: "Backups, which a Restore needs. Not allowed with `external`. Default: none."
                 properties:
                   keep:
                     description: "How far back a restore can reach, rounded up to whole days. Default: 168h."
@@ -97,8 +97,8 @@ spec:
                     properties:
                       query:
                         description: |-
-                          SQL that runs as the user of the clients. The test passes if the first value of its result is
-                          not false, 0 or null. Default: `select true`.
+                          SQL whose first value must not be false, 0 or null. For MongoDB, a command as JSON that must
+                          find something, such as `{"count": "orders"}`. Default: one that always passes.
                         maxLength: 4096
                         minLength: 1
                         type: string
@@ -129,7 +129,7 @@ spec:
                     properties:
                       encryptionSecretName:
                         description: |-
-                          Name of a Secret with the key `passphrase`, which encrypts the store with AES-256. It must be
+                          Name of a Secret with the key `passphrase`, which encrypts the store. It must be
                           set before the first backup, and no restore works without it. Default: no encryption.
                         maxLength: 253
                         minLength: 1
@@ -174,12 +174,14 @@ spec:
                         - secretName
                         type: object
                       volume:
-                        description: The PersistentVolumeClaim `<database>-pg-backup`. It is lost with the cluster.
+                        description: >-
+                          The claim `<database>-pg-backup` or `<database>-mongo-backup`. It is lost with
+                          the cluster.
                         properties:
                           storage:
                             description: |-
                               Size of the volume. It can grow if the storage class allows it. Default: three times the
-                              `storage` of the database.
+                              `storage` of the database, for each shard.
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
@@ -600,8 +602,6 @@ spec:
               rule: "!(has(self.external) && has(self.deletion))"
             - message: "`backup` must not be set with `external`, because Orlop does not run that database"
               rule: "!(has(self.external) && has(self.backup))"
-            - message: "`backup` must not be set with `mongodb`, because Orlop makes backups only of PostgreSQL"
-              rule: "!(has(self.mongodb) && has(self.backup))"
             - message: "`postgres`, `mongodb` and `external` cannot be replaced by each other, because the data would not move; create another database"
               rule: >-
                 has(self.postgres) == has(oldSelf.postgres) && has(self.mongodb) ==
@@ -851,8 +851,11 @@ spec:
                 items:
                   description: Data that a restore has replaced.
                   properties:
+                    discarding:
+                      description: Whether Jobs are deleting it from these volumes.
+                      type: boolean
                     node:
-                      description: Number of the node whose volume has the data.
+                      description: Number of the node of a PostgreSQL whose volume has the data.
                       format: uint8
                       maximum: 255.0
                       minimum: 0.0
@@ -860,6 +863,14 @@ spec:
                     restore:
                       description: Name of the Restore.
                       type: string
+                    uid:
+                      description: UID of the Restore, which names the directory on these volumes.
+                      type: string
+                    volumes:
+                      description: Claims of the members of a MongoDB that have the data.
+                      items:
+                        type: string
+                      type: array
                   required:
                   - node
                   - restore
@@ -905,6 +916,9 @@ spec:
               restore:
                 description: The running or the last restore.
                 properties:
+                  bringsBack:
+                    description: The old data of a MongoDB that comes back, by its `uid`.
+                    type: string
                   failure:
                     description: Why the restore has failed.
                     type: string
@@ -912,7 +926,7 @@ spec:
                     description: Name of the Restore.
                     type: string
                   node:
-                    description: Number of the node whose data is replaced.
+                    description: Number of the node of a PostgreSQL whose data is replaced.
                     format: uint8
                     maximum: 255.0
                     minimum: 0.0
@@ -920,19 +934,39 @@ spec:
                   result:
                     description: What the Job has restored.
                     type: string
+                  shards:
+                    description: Number of the shards in the backup of a MongoDB.
+                    format: uint8
+                    maximum: 255.0
+                    minimum: 0.0
+                    type: integer
                   step:
                     description: |-
-                      `Stopping`: the standbys stop. `Replacing`: the primary stops, and a Job replaces its data.
-                      `Starting`: that node starts again. `Ended`: the standbys follow it.
+                      `Stopping`: the nodes stop. `Moving`: Jobs set the data of a MongoDB aside. `Replacing`: a Job
+                      restores the data. `Returning`: after a failure, the data of a MongoDB comes back. `Starting`:
+                      the database starts again. `Ended`: it serves clients.
                     enum:
                     - Stopping
+                    - Moving
                     - Replacing
+                    - Returning
                     - Starting
                     - Ended
                     type: string
+                  term:
+                    description: |-
+                      Least number of the elections of a MongoDB after the restore. Drivers ignore a primary with a
+                      lower number than one that they have seen.
+                    format: int64
+                    type: integer
                   uid:
                     description: UID of the Restore.
                     type: string
+                  volumes:
+                    description: Claims of the members of a MongoDB that had a volume when they stopped.
+                    items:
+                      type: string
+                    type: array
                 required:
                 - name
                 - node

@@ -80,7 +80,7 @@ spec:
                     properties:
                       encryptionSecretName:
                         description: |-
-                          Name of a Secret with the key `passphrase`, which encrypts the store with AES-256. It must be
+                          Name of a Secret with the key `passphrase`, which encrypts the store. It must be
                           set before the first backup, and no restore works without it. Default: no encryption.
                         maxLength: 253
                         minLength: 1
@@ -125,12 +125,14 @@ spec:
                         - secretName
                         type: object
                       volume:
-                        description: The PersistentVolumeClaim `<database>-pg-backup`. It is lost with the cluster.
+                        description: >-
+                          The claim `<database>-pg-backup` or `<database>-mongo-backup`. It is lost with
+                          the cluster.
                         properties:
                           storage:
                             description: |-
                               Size of the volume. It can grow if the storage class allows it. Default: three times the
-                              `storage` of the database.
+                              `storage` of the database, for each shard.
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
@@ -165,7 +167,7 @@ spec:
                     type: string
                   point:
                     description: |-
-                      Name that a client gave to `pg_create_restore_point`. The newest point of this name is used.
+                      Name that a client of PostgreSQL gave to `pg_create_restore_point`. The newest point of this name is used.
                       Exactly one of `time`, `backup` and `point` must be set.
                     maxLength: 63
                     minLength: 1
@@ -401,6 +403,9 @@ spec:
               route:
                 description: The way to the target, once it is accepted.
                 properties:
+                  database:
+                    description: Name of the DatabaseTier that has written that store.
+                    type: string
                   recovery:
                     description: The backup, and how far the log is replayed after it.
                     properties:
@@ -417,11 +422,17 @@ spec:
                           Position in the log at which the replay stops. Without it and `time`, the replay stops at the
                           end of the backup.
                         type: string
+                      shards:
+                        description: Number of the shards in the backup of a MongoDB. Absent for one without shards.
+                        format: uint8
+                        maximum: 255.0
+                        minimum: 0.0
+                        type: integer
                       time:
                         description: Time at which the replay stops.
                         type: string
                       timeline:
-                        description: Timeline of PostgreSQL along which it is replayed.
+                        description: Timeline of PostgreSQL along which it is replayed. 0 for MongoDB.
                         format: uint32
                         minimum: 0.0
                         type: integer
@@ -436,6 +447,66 @@ spec:
                   server:
                     description: Name of the Service of the backup server.
                     type: string
+                  store:
+                    description: "The store, which the Job of a MongoDB reads itself. Fields: see `restores.spec.from.store`."
+                    properties:
+                      encryptionSecretName:
+                        maxLength: 253
+                        minLength: 1
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        type: string
+                      s3:
+                        properties:
+                          bucket:
+                            maxLength: 63
+                            minLength: 3
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            type: string
+                          endpoint:
+                            maxLength: 270
+                            pattern: ^https://[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?/?$
+                            type: string
+                          path:
+                            maxLength: 512
+                            minLength: 1
+                            pattern: ^/[-a-zA-Z0-9._~/]*$
+                            type: string
+                          region:
+                            maxLength: 63
+                            minLength: 1
+                            pattern: ^[-A-Za-z0-9._]+$
+                            type: string
+                          secretName:
+                            maxLength: 253
+                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            type: string
+                        required:
+                        - bucket
+                        - secretName
+                        type: object
+                      volume:
+                        properties:
+                          storage:
+                            maxLength: 20
+                            minimum: 0.0
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                            x-kubernetes-int-or-string: true
+                            x-kubernetes-validations:
+                            - message: must be at least 256Mi and at most 64Ti
+                              rule: >-
+                                quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
+                                quantity(string(self)).compareTo(quantity('64Ti')) <= 0
+                          storageClassName:
+                            maxLength: 253
+                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            type: string
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: "`volume` and `s3` must not both be set"
+                      rule: "!(has(self.volume) && has(self.s3))"
                 required:
                 - recovery
                 - secretName

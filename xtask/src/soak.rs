@@ -64,7 +64,7 @@ pub(crate) const VERB: Verb = Verb {
                 "delivery",
                 "Argo CD, Terraform modules and the scripts for GitHub",
             ),
-            ("documents", "MongoDB with kills, a cut zone and shards"),
+            ("documents", "MongoDB with faults, shards and restores"),
             (
                 "environments",
                 "Isolation during a release, a failover and a backup, and 200 namespaces",
@@ -275,7 +275,7 @@ const DELIVERY: Soak = Soak {
 
 const DOCUMENTS: Soak = Soak {
     tests: &["alone::documents::"],
-    ..LIVE
+    ..DATABASE
 };
 
 const ENVIRONMENTS: Soak = Soak {

@@ -299,7 +299,7 @@
     100 * max by (namespace, application, component, volume) (label_replace(
       1 - orlop_database_volume_free_bytes{job="orlop-database", ${watched}}
         / orlop_database_volume_bytes{job="orlop-database", ${watched}},
-      "volume", "$1$2", "pod", "(.+-pg-backup)-.+|(.+)"
+      "volume", "$1$2", "pod", "(.+-(?:pg|mongo)-backup)-.+|(.+)"
     ) or label_replace(
       orlop_mongodb_volume_used_bytes{${operator}, ${watched}} / orlop_mongodb_volume_bytes{${operator}, ${watched}},
       "volume", "$1", "member", "(.+)"

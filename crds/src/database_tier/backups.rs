@@ -58,7 +58,7 @@ impl Backups {
     "message": "`volume` and `s3` must not both be set"
 }]))]
 pub struct Store {
-    /// The PersistentVolumeClaim `<database>-pg-backup`. It is lost with the cluster.
+    /// The claim `<database>-pg-backup` or `<database>-mongo-backup`. It is lost with the cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub volume: Option<VolumeStore>,
 
@@ -66,7 +66,7 @@ pub struct Store {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub s3: Option<S3Store>,
 
-    /// Name of a Secret with the key `passphrase`, which encrypts the store with AES-256. It must be
+    /// Name of a Secret with the key `passphrase`, which encrypts the store. It must be
     /// set before the first backup, and no restore works without it. Default: no encryption.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
@@ -78,7 +78,7 @@ pub struct Store {
 #[serde(rename_all = "camelCase")]
 pub struct VolumeStore {
     /// Size of the volume. It can grow if the storage class allows it. Default: three times the
-    /// `storage` of the database.
+    /// `storage` of the database, for each shard.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::quantity_between("256Mi", "64Ti")))]
     pub storage: Option<Quantity>,
@@ -130,8 +130,8 @@ pub struct RestoreDrill {
     #[schemars(length(min = 6, max = 100), regex(pattern = rules::SCHEDULE))]
     pub schedule: String,
 
-    /// SQL that runs as the user of the clients. The test passes if the first value of its result is
-    /// not false, 0 or null. Default: `select true`.
+    /// SQL whose first value must not be false, 0 or null. For MongoDB, a command as JSON that must
+    /// find something, such as `{"count": "orders"}`. Default: one that always passes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 4096))]
     pub query: Option<String>,
@@ -139,6 +139,7 @@ pub struct RestoreDrill {
 
 impl RestoreDrill {
     pub const DEFAULT_QUERY: &str = "select true";
+    pub const DEFAULT_COMMAND: &str = r#"{"ping": 1}"#;
 }
 
 /// Content of the store.

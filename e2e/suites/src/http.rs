@@ -45,14 +45,23 @@ pub async fn get(address: SocketAddr, path: &str) -> Result<Response> {
 /// # Errors
 /// When there is no complete response in time.
 pub async fn send(address: SocketAddr, request: Request<String>) -> Result<Response> {
+    send_within(TIMEOUT, address, request).await
+}
+
+/// The same for a request that takes long.
+pub(crate) async fn send_within(
+    limit: Duration,
+    address: SocketAddr,
+    request: Request<String>,
+) -> Result<Response> {
     let what = format!("{} {address}{}", request.method(), request.uri());
     let sent = async {
         let mut connection = connect(address).await?;
         exchange(&mut connection, request).await
     };
-    tokio::time::timeout(TIMEOUT, sent)
+    tokio::time::timeout(limit, sent)
         .await
-        .with_context(|| format!("no response to {what} within {TIMEOUT:?}"))?
+        .with_context(|| format!("no response to {what} within {limit:?}"))?
 }
 
 pub(crate) type Connection = SendRequest<Full<Bytes>>;

@@ -67,20 +67,6 @@ impl Named {
             database.title()
         )))
     }
-
-    /// Finds a database that can have backups.
-    async fn find_postgres(&self, cluster: &Cluster) -> Result<Database, Failure> {
-        let database = self.find(cluster).await?;
-        if database.spec.postgres.is_some() {
-            return Ok(database);
-        }
-        Err(Failure::Unfit(format!(
-            "{} is a MongoDB, and Orlop makes backups only of PostgreSQL: run mongodump or \
-             mongorestore through `{}`",
-            database.title(),
-            database.command("connect")
-        )))
-    }
 }
 
 impl Database {

@@ -111,6 +111,14 @@ pub struct ImageArgs {
     )]
     pub mongodb: String,
 
+    /// Image of the agent that makes and restores the backups of MongoDB
+    #[arg(
+        long = "mongodb-backup-image",
+        env = "ORLOP_MONGODB_BACKUP_IMAGE",
+        default_value = ""
+    )]
+    pub mongodb_backup: String,
+
     /// Image of RabbitMQ
     #[arg(
         long = "rabbitmq-image",
@@ -154,6 +162,7 @@ impl From<ImageArgs> for Images {
             edge,
             postgres,
             mongodb,
+            mongodb_backup,
             rabbitmq,
             valkey,
             worker,
@@ -166,6 +175,7 @@ impl From<ImageArgs> for Images {
             edge,
             postgres,
             mongodb,
+            mongodb_backup,
             rabbitmq,
             valkey,
             worker,

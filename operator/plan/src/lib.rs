@@ -79,6 +79,8 @@ pub struct Images {
     pub edge: String,
     pub postgres: String,
     pub mongodb: String,
+    /// The backup server of a MongoDB, and the Jobs that restore it.
+    pub mongodb_backup: String,
     pub rabbitmq: String,
     pub valkey: String,
     pub worker: String,
@@ -100,6 +102,7 @@ impl Images {
             edge,
             postgres,
             mongodb,
+            mongodb_backup,
             rabbitmq,
             valkey,
             worker,
@@ -111,6 +114,7 @@ impl Images {
         let all = [
             edge,
             postgres,
+            mongodb_backup,
             rabbitmq,
             valkey,
             worker,
@@ -133,6 +137,7 @@ impl Images {
             edge: image("edge"),
             postgres: image("postgres"),
             mongodb: Self::MONGODB.to_owned(),
+            mongodb_backup: image("mongodb-backup"),
             rabbitmq: image("rabbitmq"),
             valkey: image("valkey"),
             worker: image("worker"),

@@ -5,9 +5,11 @@
 
 pub mod address;
 pub mod api;
+pub mod backup;
 pub mod cache;
 pub mod duration;
 pub mod kafka;
+pub mod mongodb;
 pub mod postgres;
 pub mod queue;
 pub mod types;

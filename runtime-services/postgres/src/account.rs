@@ -7,16 +7,15 @@
 use std::path::Path;
 
 use anyhow::Result;
+use orlop_agent::files;
 use rustix::process::{getegid, geteuid};
-
-use crate::programs;
 
 const USERS_FILE: &str = "/tmp/passwd";
 
 /// Writes a file with the user of this process, unless `/etc/passwd` has that user.
 pub(crate) fn prepare() -> Result<()> {
     let (user, group) = (geteuid().as_raw().to_string(), getegid().as_raw());
-    let known = programs::read(Path::new("/etc/passwd"))?;
+    let known = files::read(Path::new("/etc/passwd"))?;
     if known
         .lines()
         .any(|line| line.split(':').nth(2) == Some(&user))
@@ -24,7 +23,7 @@ pub(crate) fn prepare() -> Result<()> {
         return Ok(());
     }
     let entry = format!("assigned:x:{user}:{group}::/tmp:/usr/sbin/nologin\n");
-    programs::write(USERS_FILE, &entry)
+    files::write(USERS_FILE, &entry)
 }
 
 /// The variables with which a program reads that file, if there is one.

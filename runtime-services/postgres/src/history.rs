@@ -10,11 +10,9 @@ use std::{fmt, fs, io::Write as _, path::Path};
 
 use anyhow::{Context as _, Result};
 use jiff::Timestamp;
+use orlop_agent::files;
 
-use crate::{
-    programs, volume,
-    wal::{Position, Segment},
-};
+use crate::wal::{Position, Segment};
 
 const MARK: &str = "# orlop restore ";
 
@@ -60,10 +58,10 @@ impl History {
     /// The newest history in the directory of a database. The first timeline has no file.
     pub(crate) fn of_data(data: &Path) -> Result<Self> {
         let log = data.join("pg_wal");
-        let timelines = volume::list(&log)?;
+        let timelines = files::list(&log)?;
         match timelines.iter().filter_map(|it| timeline_of(it)).max() {
             Some(timeline) => {
-                let text = programs::read(log.join(file_name(timeline)))?;
+                let text = files::read(log.join(file_name(timeline)))?;
                 Ok(Self::parse(timeline, &text))
             }
             None => Ok(Self::parse(1, "")),

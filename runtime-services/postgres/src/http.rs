@@ -1,14 +1,11 @@
-//! HTTP between the agents, the operator and Patroni.
+//! Requests to other agents, to Patroni and to the API server.
 
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use axum::{
-    Router,
     extract::Request,
-    http::{Method, StatusCode, header},
-    middleware::{self, Next},
-    response::{IntoResponse as _, Response},
+    http::{Method, header},
 };
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, Full, Limited};
@@ -16,64 +13,15 @@ use hyper_util::{
     client::legacy::{Client, connect::Connect},
     rt::TokioExecutor,
 };
-use orlop_contract::{
-    HEALTH_PORT,
-    postgres::{AGENT_PASSWORD, KEYS_DIR},
-};
-use orlop_telemetry::{Health, Server, build};
-use prometheus_client::{collector::Collector, registry::Registry};
+use orlop_agent::http::bearer;
+use orlop_contract::HEALTH_PORT;
 use serde::{Serialize, de::DeserializeOwned};
-use sha2::{Digest as _, Sha256};
 use tokio::time::timeout;
-use tokio_util::sync::CancellationToken;
-
-use crate::programs;
 
 /// Every peer answers from memory or after one statement.
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// Largest answer. A list of all pods of a database has some ten kilobytes.
 const BODY_MAX: usize = 8 << 20;
-
-/// Serves the routes beside health and metrics, until the future is dropped.
-pub(crate) async fn serve(routes: Router, health: Health, metrics: impl Collector) -> Result<()> {
-    let mut registry = Registry::default();
-    build::register(
-        &mut registry,
-        "orlop-postgres-agent",
-        env!("CARGO_PKG_VERSION"),
-    );
-    registry.register_collector(Box::new(metrics));
-    let address = orlop_telemetry::any_address(HEALTH_PORT);
-    let server = Server::bind(address, health, registry).await?;
-    let server = server.with_routes(routes.layer(middleware::from_fn(guard)));
-    Ok(server.run(CancellationToken::new()).await?)
-}
-
-/// Everybody may read the status, which has no data of clients. Commands need the password.
-async fn guard(request: Request, next: Next) -> Response {
-    if request.method() != Method::GET {
-        let expected = match bearer() {
-            Ok(expected) => expected,
-            Err(error) => return failure(&error),
-        };
-        let sent = request.headers().get(header::AUTHORIZATION);
-        // The time that a comparison of hashes takes says nothing about the password.
-        if sent.map(Sha256::digest) != Some(Sha256::digest(expected)) {
-            return StatusCode::UNAUTHORIZED.into_response();
-        }
-    }
-    next.run(request).await
-}
-
-/// Read for each request, because the kubelet replaces the file when the Secret changes.
-fn bearer() -> Result<String> {
-    let password = programs::secret(KEYS_DIR, AGENT_PASSWORD)?;
-    Ok(format!("Bearer {password}"))
-}
-
-pub(crate) fn failure(error: &anyhow::Error) -> Response {
-    (StatusCode::SERVICE_UNAVAILABLE, format!("{error:#}")).into_response()
-}
 
 /// Sends a request to the agent at `host`. With a body, it is a command.
 pub(crate) async fn ask_agent<T: DeserializeOwned>(

@@ -19,15 +19,16 @@ mod wal;
 
 use std::{path::PathBuf, process::ExitCode};
 
-use anyhow::{Context as _, Result};
 use clap::Parser;
+use orlop_agent::job::{config, report};
 use orlop_contract::postgres::CONFIG;
 use orlop_telemetry::{logs, program};
-use serde::de::DeserializeOwned;
+
+const PROGRAM: &str = "orlop-postgres-agent";
 
 /// Runs one job in a pod of a database. Its configuration is in the variable ORLOP_POSTGRES.
 #[derive(Parser)]
-#[command(name = "orlop-postgres-agent", version)]
+#[command(name = PROGRAM, version)]
 enum Args {
     /// Runs PostgreSQL
     Node,
@@ -63,18 +64,13 @@ async fn main() -> ExitCode {
         async |stop| {
             account::prepare()?;
             match args {
-                Args::Node => Box::pin(node::run(config()?, stop)).await,
-                Args::Store => store::run(config()?, stop).await,
-                Args::Restore => recovery::report(recovery::restore(&config()?), stop).await,
-                Args::Drill => recovery::report(recovery::drill(&config()?), stop).await,
+                Args::Node => Box::pin(node::run(config(CONFIG)?, stop)).await,
+                Args::Store => store::run(config(CONFIG)?, stop).await,
+                Args::Restore => report(recovery::restore(&config(CONFIG)?), stop).await,
+                Args::Drill => report(recovery::drill(&config(CONFIG)?), stop).await,
                 Args::Fetch { .. } => Ok(()),
             }
         },
     )
     .await
-}
-
-fn config<T: DeserializeOwned>() -> Result<T> {
-    let text = std::env::var(CONFIG).with_context(|| format!("failed to read {CONFIG}"))?;
-    serde_json::from_str(&text).with_context(|| format!("failed to parse {CONFIG}"))
 }

@@ -6,8 +6,10 @@
 use std::{fmt::Write as _, path::Path};
 
 use anyhow::Result;
-use orlop_contract::postgres::{
-    AUTHORITY, BACKUP_PORT, CERTIFICATE, COMMON_NAME, KEYS_DIR, PRIVATE_KEY, SOCKET_DIR,
+use orlop_agent::files;
+use orlop_contract::{
+    backup::{AUTHORITY, KEYS_DIR},
+    postgres::{BACKUP_PORT, CERTIFICATE, COMMON_NAME, PRIVATE_KEY, SOCKET_DIR},
 };
 use tokio::process::Command;
 
@@ -60,7 +62,7 @@ pub(crate) fn configure(own: Options, data: &Path) -> Result<()> {
             writeln!(text, "{name}={value}")?;
         }
     }
-    programs::write(CONFIG_FILE, &text)
+    files::write(CONFIG_FILE, &text)
 }
 
 /// Options with which `side`, `repo1` or `pg1`, is reached at another host.

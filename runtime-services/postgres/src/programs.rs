@@ -1,11 +1,8 @@
-//! Other programs, and the files from which they and the agent read their settings.
+//! Starts and stops other programs.
 
 use std::{
     convert::Infallible,
     ffi::OsStr,
-    fs,
-    io::Write as _,
-    os::unix::fs::OpenOptionsExt as _,
     path::Path,
     process::{Output, Stdio},
     time::Duration,
@@ -107,32 +104,6 @@ fn not_started(command: &Command) -> String {
         "failed to start {}, which the image must have",
         name(command)
     )
-}
-
-/// One key of a mounted Secret. Line ends around it are removed, because `echo` and editors add them.
-pub(crate) fn secret(directory: &str, key: &str) -> Result<String> {
-    let text = read(Path::new(directory).join(key))?;
-    let text = text.trim_start_matches('\u{feff}').trim();
-    ensure!(
-        !text.is_empty() && !text.contains(char::is_control),
-        "the key {key} of the Secret must be one line of text"
-    );
-    Ok(text.to_owned())
-}
-
-pub(crate) fn read(path: impl AsRef<Path>) -> Result<String> {
-    let path = path.as_ref();
-    fs::read_to_string(path).with_context(|| format!("failed to read {}", path.display()))
-}
-
-/// Writes a file that only this user can read.
-pub(crate) fn write(path: impl AsRef<Path>, text: &str) -> Result<()> {
-    let path = path.as_ref();
-    let mut options = fs::OpenOptions::new();
-    options.write(true).create(true).truncate(true).mode(0o600);
-    let file = options.open(path);
-    let written = file.and_then(|mut file| file.write_all(text.as_bytes()));
-    written.with_context(|| format!("failed to write {}", path.display()))
 }
 
 #[cfg(test)]

@@ -11,14 +11,14 @@
 
 use std::{
     fs::{self, File, Permissions, TryLockError},
-    io,
     os::unix::fs::PermissionsExt as _,
     path::{Path, PathBuf},
     time::Duration,
 };
 
 use anyhow::{Context as _, Result, bail};
-use orlop_contract::postgres::{Space, VOLUME_DIR};
+use orlop_agent::files::{Usage, failed, list, remove};
+use orlop_contract::postgres::VOLUME_DIR;
 use tokio::time::{Instant, sleep};
 
 use crate::programs;
@@ -166,60 +166,6 @@ pub(crate) fn prepare(data: &Path) -> Result<()> {
         .with_context(|| failed("protect", data))?;
     // In a new container, another process can have the number in this file.
     remove(&data.join("postmaster.pid"))
-}
-
-/// Removes a file or a directory if it exists.
-pub(crate) fn remove(path: &Path) -> Result<()> {
-    let removed = if path.is_dir() {
-        fs::remove_dir_all(path)
-    } else {
-        fs::remove_file(path)
-    };
-    match removed {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => {
-            Err(error).with_context(|| failed("remove", path))
-        }
-        _ => Ok(()),
-    }
-}
-
-/// Sorted names in a directory. One that does not exist is empty.
-pub(crate) fn list(directory: &Path) -> Result<Vec<String>> {
-    let entries = match fs::read_dir(directory) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-        entries => entries.with_context(|| failed("list", directory))?,
-    };
-    let names = entries.map(|entry| Ok(entry?.file_name().display().to_string()));
-    let names: io::Result<Vec<_>> = names.collect();
-    let mut names = names.with_context(|| failed("list", directory))?;
-    names.sort();
-    Ok(names)
-}
-
-fn failed(verb: &str, path: &Path) -> String {
-    format!("failed to {verb} {}", path.display())
-}
-
-/// Bytes of a file system.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Usage {
-    pub(crate) size: u64,
-    pub(crate) free: u64,
-}
-
-impl Usage {
-    pub(crate) fn of(path: impl AsRef<Path>) -> Result<Self> {
-        let path = path.as_ref();
-        let found = rustix::fs::statvfs(path).with_context(|| failed("measure", path))?;
-        Ok(Self {
-            size: found.f_blocks.saturating_mul(found.f_frsize),
-            free: found.f_bavail.saturating_mul(found.f_frsize),
-        })
-    }
-
-    pub(crate) const fn space(self) -> Space {
-        Space::of(self.size, self.free)
-    }
 }
 
 #[cfg(test)]

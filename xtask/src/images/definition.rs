@@ -332,6 +332,7 @@ pub(super) mod tests {
                 "orlop-fixture-shop-page",
                 "orlop-kafka",
                 "orlop-kafka-runtime",
+                "orlop-mongodb-backup",
                 "orlop-operator",
                 "orlop-postgres",
                 "orlop-rabbitmq",

@@ -15,6 +15,8 @@ const ANSWER_LIMIT: Duration = Duration::from_mins(1);
 
 /// Replaces the image in which the build runs.
 pub(crate) const RUST_IMAGE_VARIABLE: &str = "ORLOP_RUST_IMAGE";
+/// Replaces the image from which the build takes micromamba.
+pub(crate) const MICROMAMBA_IMAGE_VARIABLE: &str = "ORLOP_MICROMAMBA_IMAGE";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Engine {
@@ -76,6 +78,7 @@ pub(crate) fn build_in_container(
     builder.args(["--build-arg", &format!("IMAGES={}", names.join(" "))]);
     for variable in [
         RUST_IMAGE_VARIABLE,
+        MICROMAMBA_IMAGE_VARIABLE,
         debian::MIRROR_VARIABLE,
         debian::SECURITY_VARIABLE,
     ] {

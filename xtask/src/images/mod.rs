@@ -31,7 +31,9 @@ use crate::progress::Progress;
 pub(crate) use architecture::Architecture;
 pub(crate) use debian::{has_mirror, release_and_mirror};
 pub(crate) use deliver::deliver;
-pub(crate) use engine::{Engine, RUST_IMAGE_VARIABLE, build_in_container};
+pub(crate) use engine::{
+    Engine, MICROMAMBA_IMAGE_VARIABLE, RUST_IMAGE_VARIABLE, build_in_container,
+};
 pub(crate) use selection::{Selection, of_operator};
 
 /// The registry in the names of images in manifests and in the local cluster.

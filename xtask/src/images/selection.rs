@@ -7,7 +7,7 @@ use super::{Image, LOCAL_REGISTRY};
 
 /// The images that the operator uses, each with the words of a manifest that need it. The operator's own
 /// image is always needed.
-const OF_OPERATOR: [(&str, &[&str]); 10] = [
+const OF_OPERATOR: [(&str, &[&str]); 11] = [
     ("orlop-operator", &[]),
     ("orlop-edge", &["routes"]),
     ("orlop-postgres", &["postgres"]),
@@ -18,7 +18,10 @@ const OF_OPERATOR: [(&str, &[&str]); 10] = [
     ("orlop-api", &["api", "apis"]),
     ("orlop-kafka", &["kafka"]),
     ("orlop-kafka-runtime", &["kafka"]),
+    ("orlop-mongodb-backup", &["mongodb"]),
 ];
+/// The images for these words take long to build or need more tools, and most applications do not use them.
+const ONLY_WHEN_USED: [&str; 2] = ["kafka", "mongodb"];
 
 #[derive(Clone, Debug)]
 pub(crate) enum Selection {
@@ -27,7 +30,7 @@ pub(crate) enum Selection {
     Named(Vec<String>),
     /// The images that these manifests need.
     For(String),
-    /// All images that the operator uses except those for Kafka, and those of the manifests.
+    /// All images that the operator uses except those for Kafka and MongoDB, and those of the manifests.
     OperatorAnd(String),
     /// All images that the operator uses, of an older version. They also get this tag.
     Released {
@@ -43,7 +46,7 @@ pub(crate) fn of_operator() -> impl Iterator<Item = &'static str> {
 impl Selection {
     /// Every image that the chart names.
     pub(crate) fn of_chart() -> Self {
-        Self::OperatorAnd("kafka".to_owned())
+        Self::OperatorAnd(ONLY_WHEN_USED.join(" "))
     }
 
     /// Images that were built earlier stay selected: applications in the cluster may use them.
@@ -63,8 +66,8 @@ impl Selection {
             .find(|(name, _)| *name == definition.name);
         let is_used = of_operator.is_some_and(|(_, words)| {
             words.is_empty()
-                // Kafka takes long to build, and most applications do not use it.
-                || (matches!(self, Self::OperatorAnd(_)) && !words.contains(&"kafka"))
+                || (matches!(self, Self::OperatorAnd(_))
+                    && !words.iter().any(|it| ONLY_WHEN_USED.contains(it)))
                 || !words_of(manifests).is_disjoint(&words.iter().copied().collect())
         });
         is_named || is_used || earlier.iter().any(|image| image.name == definition.name)
@@ -132,13 +135,17 @@ mod tests {
     }
 
     #[test]
-    fn kafka_is_built_only_for_its_users_and_for_a_release() {
+    fn kafka_and_mongodb_are_built_only_for_their_users_and_for_a_release() {
         let shop = include_str!("../../../examples/shop/app.yaml").to_owned();
-        for name in ["orlop-kafka", "orlop-kafka-runtime"] {
+        for (name, word) in [
+            ("orlop-kafka", "kafka"),
+            ("orlop-kafka-runtime", "kafka"),
+            ("orlop-mongodb-backup", "mongodb"),
+        ] {
             let includes = |selection: Selection| selection.includes(&definition(name), &[]);
             assert!(!includes(Selection::For(shop.clone())));
             assert!(!includes(Selection::OperatorAnd(shop.clone())));
-            assert!(includes(Selection::For("spec: {kafka: {}}".to_owned())));
+            assert!(includes(Selection::For(format!("spec: {{{word}: {{}}}}"))));
             assert!(includes(Selection::of_chart()));
         }
     }

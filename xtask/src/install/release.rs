@@ -201,6 +201,7 @@ fn of_chart(images: &[Image]) -> impl Iterator<Item = &Image> {
 fn key(name: &str) -> String {
     name.trim_start_matches("orlop-")
         .replace("-runtime", "Runtime")
+        .replace("-backup", "Backup")
 }
 
 #[cfg(test)]

@@ -21,7 +21,7 @@ const KUBERNETES: &[&str] = &[
 const KAFKA: &[&str] = &["rdkafka"];
 
 /// Crates of the workspace, each with those that it must not depend on, directly or indirectly.
-const BOUNDARIES: [(&str, &[&[&str]]); 13] = [
+const BOUNDARIES: [(&str, &[&[&str]]); 14] = [
     ("orlop-api", &[KUBERNETES, KAFKA]),
     ("orlop-cache", &[KUBERNETES]),
     ("orlop-cli", &[KAFKA]),
@@ -37,6 +37,7 @@ const BOUNDARIES: [(&str, &[&[&str]]); 13] = [
     ),
     ("orlop-edge-metrics", &[KUBERNETES]),
     ("orlop-kafka-runtime", &[KUBERNETES]),
+    ("orlop-mongodb-agent", &[KUBERNETES]),
     (
         "orlop-plan",
         &[&["tokio", "hyper", "kube-client", "rand", "getrandom"]],

@@ -9,7 +9,9 @@ use anyhow::{Context, Result, ensure};
 
 use crate::cargo::{self, Profile};
 use crate::cluster::packages::{self, Package};
-use crate::images::{self, Architecture, Image, RUST_IMAGE_VARIABLE, Selection};
+use crate::images::{
+    self, Architecture, Image, MICROMAMBA_IMAGE_VARIABLE, RUST_IMAGE_VARIABLE, Selection,
+};
 use crate::progress::Progress;
 use crate::stages::Stages;
 use crate::{command, folder, workspace};
@@ -115,7 +117,9 @@ fn build_with_buildah(root: &Path, scratch: &Path, names: &[String]) -> Result<V
         .arg(format!("--volume={}:/opt/rust:ro", toolchain.trim()))
         .arg(format!("--volume={home}:{home}"))
         .env(RUST_IMAGE_VARIABLE, STAND_IN)
-        .args(["--build-arg", RUST_IMAGE_VARIABLE]);
+        .env(MICROMAMBA_IMAGE_VARIABLE, STAND_IN)
+        .args(["--build-arg", RUST_IMAGE_VARIABLE])
+        .args(["--build-arg", MICROMAMBA_IMAGE_VARIABLE]);
     let architecture = Architecture::of_this_machine()?;
     let archives = scratch.join("archives");
     images::build_in_container(build, root, names, architecture, &archives)

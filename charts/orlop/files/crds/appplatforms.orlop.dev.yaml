@@ -2793,8 +2793,6 @@ spec:
                     rule: "!(has(self.external) && has(self.deletion))"
                   - message: "`backup` must not be set with `external`, because Orlop does not run that database"
                     rule: "!(has(self.external) && has(self.backup))"
-                  - message: "`backup` must not be set with `mongodb`, because Orlop makes backups only of PostgreSQL"
-                    rule: "!(has(self.mongodb) && has(self.backup))"
                   - message: "`postgres`, `mongodb` and `external` cannot be replaced by each other, because the data would not move; create another database"
                     rule: >-
                       has(self.postgres) == has(oldSelf.postgres) && has(self.mongodb) ==

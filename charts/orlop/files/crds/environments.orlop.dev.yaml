@@ -100,7 +100,7 @@ spec:
                     properties:
                       encryptionSecretName:
                         description: |-
-                          Name of a Secret with the key `passphrase`, which encrypts the store with AES-256. It must be
+                          Name of a Secret with the key `passphrase`, which encrypts the store. It must be
                           set before the first backup, and no restore works without it. Default: no encryption.
                         maxLength: 253
                         minLength: 1
@@ -145,12 +145,14 @@ spec:
                         - secretName
                         type: object
                       volume:
-                        description: The PersistentVolumeClaim `<database>-pg-backup`. It is lost with the cluster.
+                        description: >-
+                          The claim `<database>-pg-backup` or `<database>-mongo-backup`. It is lost with
+                          the cluster.
                         properties:
                           storage:
                             description: |-
                               Size of the volume. It can grow if the storage class allows it. Default: three times the
-                              `storage` of the database.
+                              `storage` of the database, for each shard.
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$

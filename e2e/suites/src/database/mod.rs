@@ -210,6 +210,18 @@ impl Database {
         Ok(())
     }
 
+    /// Applies a Backup of this database, and waits until it is complete.
+    ///
+    /// # Errors
+    /// When this takes too long.
+    pub async fn back_up(&self, name: &str) -> Result<()> {
+        let backup = json!({
+            "apiVersion": "orlop.dev/v1alpha1", "kind": "Backup", "metadata": {"name": name},
+            "spec": {"database": self.name},
+        });
+        self.namespace.start(&backup).await.map(drop)
+    }
+
     /// Applies a Restore of this database. `spec` has its further fields.
     ///
     /// # Errors

@@ -3,9 +3,10 @@
 use std::net::SocketAddr;
 
 use anyhow::{Context as _, Result, ensure};
+use orlop_crds::restore::RestorePhase;
 use orlop_suites::{
-    DocumentLedger, Operator, WAIT_MAX, database::Database, eventually, figure_seconds, fixture,
-    get, in_namespace,
+    DocumentHistory, DocumentLedger, Operator, WAIT_MAX, database::Database, eventually,
+    figure_seconds, fixture, get, in_namespace,
 };
 use serde_json::{Value, json};
 
@@ -52,6 +53,30 @@ async fn a_replica_set_serves_two_drivers_and_loses_no_write_when_its_primary_is
             },
         )
         .await
+    })
+    .await
+}
+
+#[tokio::test]
+async fn all_sorts_of_collections_come_back_from_a_backup_and_its_log() -> Result<()> {
+    in_namespace("document-backups", async |namespace| {
+        let app = DocumentHistory::application(&json!({}), &json!({}))?;
+        let history = DocumentHistory::start(namespace, &app).await?;
+        let database = Database::of(namespace, "app-docs");
+        history.add_shapes("dumped").await?;
+        database.back_up("manual").await?;
+        history.add_shapes("logged").await?;
+        let (state, time) = (
+            history.state().await?,
+            DocumentHistory::next_second().await?,
+        );
+        history.add_shapes("mistake").await?;
+
+        let spec = json!({"to": {"time": time}});
+        database
+            .restore("before-the-mistake", spec, RestorePhase::Succeeded)
+            .await?;
+        history.has_state(&state).await
     })
     .await
 }

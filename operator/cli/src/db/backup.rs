@@ -21,7 +21,7 @@ pub(crate) struct Args {
 }
 
 pub(super) async fn run(args: &Args, cluster: &Cluster) -> Result<(), Failure> {
-    let database = args.named.find_postgres(cluster).await?;
+    let database = args.named.find(cluster).await?;
     if database.spec.backup.is_none() {
         return Err(Failure::Unfit(format!(
             "{} has no store for backups: add `backup: {{}}` to the database",

@@ -65,7 +65,7 @@ pub(super) async fn run(args: &Args, cluster: &Cluster) -> Result<(), Failure> {
     if let Some(name) = &args.confirm {
         return confirm(name, &args.named, cluster).await;
     }
-    let database = args.named.find_postgres(cluster).await?;
+    let database = args.named.find(cluster).await?;
     let default = || task::default_name(database.name(), "restore", Timestamp::now());
     let name = args.name.clone().unwrap_or_else(default);
     let restore = Restore::new(&name, args.spec(database.name()));

@@ -6,7 +6,8 @@ use anyhow::Context as _;
 use http::Request;
 use orlop_contract::{
     HEALTH_PORT,
-    postgres::{NodeStatus, Role, STATUS_PATH},
+    backup::STATUS_PATH,
+    postgres::{NodeStatus, Role},
 };
 use orlop_crds::{
     CommonStatus as _, ConditionType,
@@ -200,9 +201,6 @@ fn facts(database: &Database, summary: &Summary<'_>) -> Vec<(&'static str, Strin
         Some(it) if it.status => format!("True: {}", it.message),
         Some(it) => format!("False, {}: {}", it.reason, it.message),
         None if database.spec.backup.is_some() => "the operator has not reported yet".to_owned(),
-        None if database.spec.mongodb.is_some() => {
-            "False: Orlop makes no backups of MongoDB".to_owned()
-        }
         None => "False: the database has no `backup`".to_owned(),
     };
     facts.push(("protected", protected));

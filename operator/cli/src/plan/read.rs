@@ -120,6 +120,7 @@ pub(super) fn settings(operators: &[Deployment], namespace: &str) -> Option<Sett
             edge: image("EDGE"),
             postgres: image("POSTGRES"),
             mongodb: image("MONGODB"),
+            mongodb_backup: image("MONGODB_BACKUP"),
             rabbitmq: image("RABBITMQ"),
             valkey: image("VALKEY"),
             worker: image("WORKER"),

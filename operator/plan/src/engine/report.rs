@@ -90,6 +90,10 @@ impl Readiness {
     pub const fn reason(&self) -> Reason {
         self.reason
     }
+
+    pub(crate) fn into_cause(self) -> Option<RootCause> {
+        self.cause
+    }
 }
 
 impl From<RootCause> for Readiness {

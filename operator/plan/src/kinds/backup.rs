@@ -5,14 +5,14 @@
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use orlop_contract::postgres::{BACKUP_PATH, StoreStatus};
+use orlop_contract::backup::{BACKUP_PATH, StoreStatus};
 use orlop_crds::{
     Backup, BackupStatus, CommonStatus as _, ConditionType, DatabaseTier, DeletionPolicy, Reason,
     RootCause, database_tier::Store,
 };
 
 use super::{
-    database::{Names, keys::Keys, server::is_same_store},
+    database::{agent::Agent, keys::Keys, server::is_same_store},
     tier::Tier,
 };
 use crate::{
@@ -25,8 +25,7 @@ use crate::{
 pub struct ValidatedBackup {
     identity: Tier,
     database: String,
-    /// Host of the database's backup server.
-    host: String,
+    cluster_domain: String,
     is_complete: bool,
 }
 
@@ -38,9 +37,8 @@ impl Reconcile for Backup {
 
     fn validate(&self, settings: &Settings) -> Result<ValidatedBackup, Invalid> {
         let identity = Tier::new("Backup", &self.metadata, DeletionPolicy::Delete)?;
-        let server = Names(&self.spec.database).backup();
         Ok(ValidatedBackup {
-            host: identity.host(&server, &settings.cluster_domain),
+            cluster_domain: settings.cluster_domain.clone(),
             identity,
             database: self.spec.database.clone(),
             is_complete: self.status.as_ref().is_some_and(|it| it.label.is_some()),
@@ -51,16 +49,18 @@ impl Reconcile for Backup {
         vec![ObjectName::new(Kind::DatabaseTier, &backup.database)]
     }
 
-    fn secrets(backup: &ValidatedBackup) -> Vec<String> {
-        let keys = Names(&backup.database).keys();
-        (!backup.is_complete).then_some(keys).into_iter().collect()
+    fn configuration(backup: &ValidatedBackup, observed: &Observed) -> Vec<ObjectName> {
+        Vec::from_iter(
+            backup
+                .server(observed)
+                .map(|(_, keys)| ObjectName::new(Kind::Secret, &keys)),
+        )
     }
 
     fn sources(backup: &ValidatedBackup, observed: &Observed) -> Sources {
-        let is_due = !backup.is_complete && backup.database(observed).is_ok();
         Sources {
-            postgres: is_due.then(|| PostgresSource {
-                store: Some(backup.host.clone()),
+            postgres: backup.server(observed).map(|(host, _)| PostgresSource {
+                store: Some(host),
                 ..PostgresSource::default()
             }),
             ..Sources::default()
@@ -84,15 +84,18 @@ impl Reconcile for Backup {
             Ok((database, _)) => backup.waiting(database, store),
             Err(cause) => cause,
         };
-        let keys = Names(&backup.database).keys();
         let is_due = store.is_some_and(|it| !it.requested.contains(&backup.identity.uid));
-        let password = Keys::agent_password(&keys, observed).filter(|_| is_due);
-        let request = password.map(|password| PostgresTask {
-            host: backup.host.clone(),
-            password,
-            path: BACKUP_PATH,
-            argument: backup.identity.uid.clone(),
-        });
+        let request = backup
+            .server(observed)
+            .filter(|_| is_due)
+            .and_then(|(host, keys)| {
+                Some(PostgresTask {
+                    host,
+                    password: Keys::agent_password(&keys, observed)?,
+                    path: BACKUP_PATH,
+                    argument: backup.identity.uid.clone(),
+                })
+            });
         Report {
             actions: Vec::from_iter(request.map(|task| Action::Postgres(Box::new(task)))),
             wake_at: Some(soon(now)),
@@ -114,14 +117,20 @@ impl ValidatedBackup {
         let database =
             database.ok_or_else(|| missing(format!("the database '{name}' does not exist")))?;
         let backup = database.spec.backup.as_ref().ok_or_else(|| RootCause {
-            fix: match database.spec.mongodb {
-                Some(_) => "use `mongodump`, because Orlop makes backups only of PostgreSQL",
-                None => "add `backup: {}` to the database",
-            }
-            .to_owned(),
+            fix: "add `backup: {}` to the database".to_owned(),
             ..missing(format!("the database '{name}' has no store for backups"))
         })?;
         Ok((database, backup.store.clone().unwrap_or_default()))
+    }
+
+    /// Host of the database's backup server, and name of its Secret. `None` if there is nothing to ask it.
+    fn server(&self, observed: &Observed) -> Option<(String, String)> {
+        let (database, _) = self.database(observed).ok().filter(|_| !self.is_complete)?;
+        let agent = Agent::of(&database.spec)?;
+        let host = self
+            .identity
+            .host(&agent.server(&self.database), &self.cluster_domain);
+        Some((host, agent.keys(&self.database)))
     }
 
     /// The status, once the store has the backup.

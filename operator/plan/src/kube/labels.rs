@@ -51,6 +51,10 @@ pub const NODE_INDEX: &str = "orlop.dev/node-index";
 pub const ROLE: &str = orlop_contract::postgres::ROLE_LABEL;
 /// [`ROLE`] of a backup server's pod and of its claim.
 pub const BACKUP_ROLE: &str = "backup";
+/// Label of the pod of a MongoDB's backup server: its name. Jobs that share its volume run beside it.
+pub const BACKUP_SERVER: &str = "orlop.dev/backup-server";
+/// Label that Kubernetes sets on the pod of a StatefulSet: its name.
+pub const POD_NAME: &str = "statefulset.kubernetes.io/pod-name";
 /// Annotation of Patroni's ConfigMaps: UID of the Restore after which they were created.
 pub const RESTORE: &str = "orlop.dev/restore";
 /// Annotation of the pods of a cache's proxy: their configuration, mounted as a file.

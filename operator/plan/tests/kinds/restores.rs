@@ -1,8 +1,9 @@
 //! Restores and backups: what a DatabaseTier does for them, and what it reports.
 
 use k8s_openapi::api::batch::v1::JobCondition;
-use orlop_contract::postgres::{
-    BackupInfo, NodeState, Role, Space, StoreProblem, StoreStatus, restore_key,
+use orlop_contract::{
+    backup::{BackupInfo, Space, StoreProblem, StoreStatus, restore_key},
+    postgres::{NodeState, Role},
 };
 use orlop_crds::{CommonStatus as _, ConditionType, Reason, database_tier::RestoreRecord};
 use orlop_plan::{Object, PostgresReading};

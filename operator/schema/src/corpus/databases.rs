@@ -22,7 +22,7 @@ pub(super) fn external<'a>(pointer: &str, field: &'a str) -> Vec<Relation<'a>> {
 /// For a seed with `mongodb`.
 pub(super) fn mongodb() -> Vec<Relation<'static>> {
     [
-        ("/spec/backup", json!({}), Some("spec")),
+        ("/spec/backup", json!({}), None),
         ("/spec/postgres", json!({}), Some("spec")),
         (
             "/spec/mongodb/members",

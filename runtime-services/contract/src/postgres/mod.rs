@@ -6,11 +6,10 @@
 //! Each job gets its configuration as JSON in the variable [`CONFIG`], so that the configuration
 //! changes together with the pod.
 
-mod backup;
+mod jobs;
 mod node;
-mod schedule;
 
-pub use self::{backup::*, node::*, schedule::Schedule};
+pub use self::{jobs::*, node::*};
 
 /// Variable with the configuration.
 pub const CONFIG: &str = "ORLOP_POSTGRES";
@@ -39,16 +38,9 @@ pub const AUTH_DIR: &str = "/etc/orlop/postgres/auth";
 pub const SUPERUSER_PASSWORD: &str = "superuser-password";
 pub const USER_PASSWORD: &str = "password";
 
-/// Mount path of the Secret with which the pods of one database recognise each other.
-pub const KEYS_DIR: &str = "/etc/orlop/postgres/keys";
-pub const AUTHORITY: &str = "ca.crt";
+/// Further keys in [`KEYS_DIR`](crate::backup::KEYS_DIR).
 pub const CERTIFICATE: &str = "tls.crt";
 pub const PRIVATE_KEY: &str = "tls.key";
 pub const REPLICATION_PASSWORD: &str = "replication-password";
-/// Every request to an agent that is not a `GET` needs it as bearer token.
-pub const AGENT_PASSWORD: &str = "agent-password";
 /// Common name of the certificate. pgBackRest admits clients by it.
 pub const COMMON_NAME: &str = "orlop-postgres";
-
-/// `GET`: the [`NodeStatus`] or the [`StoreStatus`].
-pub const STATUS_PATH: &str = "/status";

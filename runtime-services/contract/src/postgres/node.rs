@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::backup::Space;
+
 /// `POST` to the primary: commits an empty transaction and archives the log up to it.
 pub const FLUSH_PATH: &str = "/flush";
 /// `POST` with the name of a Restore as JSON: deletes the data that it has replaced on this node.
@@ -88,34 +90,6 @@ pub enum Role {
     #[default]
     #[serde(other)]
     Down,
-}
-
-/// How full a volume is.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Space {
-    #[default]
-    Enough,
-    NearlyFull,
-    /// PostgreSQL cannot create the next file of its log.
-    Full,
-}
-
-impl Space {
-    /// Share of used space from which a volume is nearly full.
-    pub const NEARLY_FULL_PERCENT: u64 = 85;
-    /// One file of the log, and a margin.
-    const FULL_BYTES: u64 = 17 << 20;
-
-    #[must_use]
-    pub const fn of(size: u64, free: u64) -> Self {
-        if free < Self::FULL_BYTES {
-            Self::Full
-        } else if free < size / 100 * (100 - Self::NEARLY_FULL_PERCENT) {
-            Self::NearlyFull
-        } else {
-            Self::Enough
-        }
-    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -8,13 +8,14 @@ use std::{convert::Infallible, future::pending, time::Duration};
 
 use anyhow::Result;
 use jiff::Timestamp;
+use orlop_agent::files;
 use orlop_contract::postgres::Role;
 use tokio::time::{Instant, sleep};
 
 use super::Node;
 use crate::{
     history::{self, History},
-    pgbackrest, programs, sql, volume,
+    pgbackrest, programs, sql,
     wal::Segment,
 };
 
@@ -46,7 +47,7 @@ pub(super) fn waiting(node: &Node) -> Result<Waiting> {
         return Ok(waiting);
     }
     let directory = node.volume.data().join("pg_wal/archive_status");
-    let names = volume::list(&directory)?;
+    let names = files::list(&directory)?;
     for name in names
         .iter()
         .filter(|it| it.split('.').next_back() == Some("ready"))
@@ -125,7 +126,7 @@ async fn complete(node: &Node) -> Result<()> {
     if history.timeline == 1 {
         return Ok(());
     }
-    let names = volume::list(&log)?;
+    let names = files::list(&log)?;
     let segments = names.iter().rev().filter_map(|name| Segment::parse(name));
     let inherited =
         segments.filter(|it| it.timeline < history.timeline && history.segment(it.number) == *it);

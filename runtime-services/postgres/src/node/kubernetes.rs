@@ -11,6 +11,7 @@ use hyper_util::{
     client::legacy::{Client, connect::HttpConnector},
     rt::TokioExecutor,
 };
+use orlop_agent::files;
 use orlop_contract::postgres::{PRIMARY, Patroni, ROLE_LABEL, SCOPE_LABEL};
 use rustls::{
     ClientConfig, RootCertStore,
@@ -18,7 +19,7 @@ use rustls::{
 };
 use serde_json::{Value, json};
 
-use crate::{http, programs};
+use crate::http;
 
 const ACCOUNT_DIR: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 
@@ -97,7 +98,7 @@ impl<'a> Api<'a> {
 
     async fn send(&self, method: Method, path: &str, body: Option<Value>) -> Result<Value> {
         // The kubelet replaces the token every hour.
-        let token = programs::secret(ACCOUNT_DIR, "token")?;
+        let token = files::secret(ACCOUNT_DIR, "token")?;
         let body = body.map(|body| body.to_string()).unwrap_or_default();
         let request = Request::builder()
             .method(method)

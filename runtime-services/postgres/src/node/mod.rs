@@ -17,9 +17,12 @@ use axum::{
     response::{IntoResponse as _, Response},
     routing::{get, post},
 };
-use orlop_contract::postgres::{
-    AUTH_DIR, DISCARD_PATH, FLUSH_PATH, NodeConfig, NodeStatus, Role, STATUS_PATH,
-    SUPERUSER_PASSWORD, Space,
+use orlop_agent::files;
+use orlop_contract::{
+    backup::{STATUS_PATH, Space},
+    postgres::{
+        AUTH_DIR, DISCARD_PATH, FLUSH_PATH, NodeConfig, NodeStatus, Role, SUPERUSER_PASSWORD,
+    },
 };
 use orlop_telemetry::Health;
 use rustix::process::Signal;
@@ -31,7 +34,7 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    http, metrics, pgbackrest, programs, sql,
+    metrics, pgbackrest, programs, sql,
     volume::{self, Volume},
 };
 
@@ -92,7 +95,7 @@ pub(crate) async fn run(config: NodeConfig, stop: CancellationToken) -> Result<(
     let pooler = node.config.pool_size.map(pooler::command);
     tokio::select! {
         ended = run_server(&node, &stop) => ended,
-        ended = http::serve(routes, node.health.clone(), metrics) => ended,
+        ended = orlop_agent::http::serve(crate::PROGRAM, routes, node.health.clone(), metrics) => ended,
         Err(error) = monitor::run(&node) => Err(error),
         Err(error) = patroni::supervise(&node) => Err(error),
         Err(error) = keep_running(backup_server) => Err(error),
@@ -202,7 +205,7 @@ async fn prepare(node: &Node) -> Result<(Command, Signal)> {
 
 async fn create_database(volume: &Volume) -> Result<()> {
     let directory = volume.unfinished();
-    volume::remove(&directory)?;
+    files::remove(&directory)?;
     let mut initdb = programs::command("initdb");
     initdb.args(INITDB_ARGS.split_whitespace());
     // Patroni starts with the value of the last run if that is higher than the configured one.
@@ -220,7 +223,7 @@ async fn status(State(node): State<Arc<Node>>) -> Json<NodeStatus> {
 async fn flush() -> Response {
     match archive::heartbeat(true).await {
         Ok(time) => Json(time).into_response(),
-        Err(error) => http::failure(&error),
+        Err(error) => orlop_agent::http::failure(&error),
     }
 }
 

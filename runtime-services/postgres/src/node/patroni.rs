@@ -9,10 +9,13 @@ use anyhow::{Context as _, Result, ensure};
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use bytes::Bytes;
 use hyper::{Method, Request, header};
-use orlop_contract::postgres::{
-    AGENT_PASSWORD, CONFIG_DIR, DATA_DIR, KEYS_DIR, NodeConfig, PATRONI_PORT, PORT, PRIMARY,
-    Patroni, REPLICATION_PASSWORD, REPLICATION_USER, ROLE_LABEL, Role, SCOPE_LABEL, SOCKET_DIR,
-    STANDBY,
+use orlop_agent::files;
+use orlop_contract::{
+    backup::{AGENT_PASSWORD, KEYS_DIR},
+    postgres::{
+        CONFIG_DIR, DATA_DIR, NodeConfig, PATRONI_PORT, PORT, PRIMARY, Patroni,
+        REPLICATION_PASSWORD, REPLICATION_USER, ROLE_LABEL, Role, SCOPE_LABEL, SOCKET_DIR, STANDBY,
+    },
 };
 use serde_json::{Value, json};
 use tokio::{
@@ -22,7 +25,7 @@ use tokio::{
 };
 
 use super::{Node, kubernetes::Api, settings};
-use crate::{http, programs, sql, volume};
+use crate::{http, programs, sql};
 
 const CONFIG_FILE: &str = "/tmp/patroni.yml";
 /// User of Patroni's own HTTP interface.
@@ -57,7 +60,7 @@ pub(super) async fn join(node: &Node, cluster: &Patroni) -> Result<bool> {
         }
     };
     let (volume, file) = (&node.volume, node.volume.file(JOINED_FILE));
-    if file.exists() && programs::read(&file)? == registration.uid {
+    if file.exists() && files::read(&file)? == registration.uid {
         return Ok(registration.system_id.is_none());
     }
     if let Some(system_id) = registration.system_id.filter(|_| volume.has_data()) {
@@ -67,12 +70,12 @@ pub(super) async fn join(node: &Node, cluster: &Patroni) -> Result<bool> {
         tracing::info!("the data is older than this set of nodes, and is copied again");
         if volume.control().await?.contains(&system_id.to_string()) {
             volume.rename(&volume.data(), &volume.unfinished())?;
-            volume::remove(&volume.unfinished())?;
+            files::remove(&volume.unfinished())?;
         } else {
             volume.set_aside()?;
         }
     }
-    programs::write(&file, &registration.uid)?;
+    files::write(&file, &registration.uid)?;
     Ok(registration.system_id.is_none())
 }
 
@@ -83,11 +86,11 @@ pub(super) fn command(config: &NodeConfig, cluster: &Patroni) -> Result<Command>
     let at = |port| SocketAddr::new(address, port).to_string();
     let replication = json!({
         "username": REPLICATION_USER,
-        "password": programs::secret(KEYS_DIR, REPLICATION_PASSWORD)?,
+        "password": files::secret(KEYS_DIR, REPLICATION_PASSWORD)?,
         // The password and the channel binding of SCRAM prove who the primary is.
         "sslmode": "require",
     });
-    let password = programs::secret(KEYS_DIR, AGENT_PASSWORD)?;
+    let password = files::secret(KEYS_DIR, AGENT_PASSWORD)?;
     let settings = json!({
         "scope": cluster.scope,
         "name": config.name,
@@ -130,7 +133,7 @@ pub(super) fn command(config: &NodeConfig, cluster: &Patroni) -> Result<Command>
         "tags": {"failover_priority": u8::MAX - config.index},
         "watchdog": {"mode": "off"},
     });
-    programs::write(CONFIG_FILE, &settings.to_string())?;
+    files::write(CONFIG_FILE, &settings.to_string())?;
     let mut command = programs::command("patroni");
     // The image has no compiled Python, and cannot be written.
     command.env("PYTHONPYCACHEPREFIX", "/tmp/python");
@@ -156,7 +159,7 @@ pub(super) async fn primary_id(cluster: &Patroni) -> Option<u64> {
         let mut config = tokio_postgres::Config::new();
         config.host(&cluster.primary_host).port(PORT);
         config.user(REPLICATION_USER).dbname("postgres");
-        config.password(programs::secret(KEYS_DIR, REPLICATION_PASSWORD)?);
+        config.password(files::secret(KEYS_DIR, REPLICATION_PASSWORD)?);
         let query =
             "select system_identifier from pg_control_system() where not pg_is_in_recovery()";
         let client = sql::connect(&mut config).await?;
@@ -178,7 +181,7 @@ pub(super) async fn copy_again() {
 
 /// With a body, the request is a command.
 async fn ask(path: &str, body: Option<Value>) -> Result<Bytes> {
-    let password = programs::secret(KEYS_DIR, AGENT_PASSWORD)?;
+    let password = files::secret(KEYS_DIR, AGENT_PASSWORD)?;
     let credentials = BASE64_STANDARD.encode(format!("{API_USER}:{password}"));
     let method = body.as_ref().map_or(Method::GET, |_| Method::POST);
     let body = body.map(|body| body.to_string()).unwrap_or_default();

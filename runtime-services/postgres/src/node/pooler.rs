@@ -1,9 +1,12 @@
 //! PgBouncer beside PostgreSQL. The Service of the primary leads to the right one after a failover.
 
 use anyhow::Result;
-use orlop_contract::postgres::{
-    AUTH_DIR, AUTHORITY, CERTIFICATE, DATABASE, KEYS_DIR, POOLER_PORT, PORT, PRIVATE_KEY, USER,
-    USER_PASSWORD,
+use orlop_agent::files;
+use orlop_contract::{
+    backup::{AUTHORITY, KEYS_DIR},
+    postgres::{
+        AUTH_DIR, CERTIFICATE, DATABASE, POOLER_PORT, PORT, PRIVATE_KEY, USER, USER_PASSWORD,
+    },
 };
 use tokio::process::Command;
 
@@ -16,8 +19,8 @@ const CLIENTS_MAX: u32 = 10_000;
 
 /// Writes the configuration for a pool of `size` connections.
 pub(super) fn command(size: u16) -> Result<Command> {
-    let password = programs::secret(AUTH_DIR, USER_PASSWORD)?.replace('"', "\"\"");
-    programs::write(USERS_FILE, &format!("\"{USER}\" \"{password}\"\n"))?;
+    let password = files::secret(AUTH_DIR, USER_PASSWORD)?.replace('"', "\"\"");
+    files::write(USERS_FILE, &format!("\"{USER}\" \"{password}\"\n"))?;
     // JDBC sends `extra_float_digits`. Most drivers use named prepared statements.
     let config = format!(
         "\
@@ -46,7 +49,7 @@ log_disconnections = 0
 log_stats = 0
 "
     );
-    programs::write(CONFIG_FILE, &config)?;
+    files::write(CONFIG_FILE, &config)?;
     let mut command = programs::command("pgbouncer");
     command.arg(CONFIG_FILE);
     Ok(command)

@@ -3,7 +3,11 @@
 use std::path::Path;
 
 use anyhow::Result;
-use orlop_contract::postgres::{CERTIFICATE, CONFIG_DIR, KEYS_DIR, PRIVATE_KEY};
+use orlop_agent::files;
+use orlop_contract::{
+    backup::KEYS_DIR,
+    postgres::{CERTIFICATE, CONFIG_DIR, PRIVATE_KEY},
+};
 
 use super::Node;
 use crate::{pgbackrest::STANZA, programs};
@@ -25,13 +29,13 @@ pub(super) async fn write(node: &Node) -> Result<()> {
     let data = node.volume.data();
     for (name, value) in &node.config.parameters {
         let longer = text.clone() + &line(name, value);
-        programs::write(FILE, &longer)?;
+        files::write(FILE, &longer)?;
         match refusal(&data).await? {
             None => text = longer,
             Some(cause) => node.reject(format!("the parameter '{name}': {cause}")),
         }
     }
-    programs::write(FILE, &text)
+    files::write(FILE, &text)
 }
 
 /// Why PostgreSQL would not start with [`FILE`].

@@ -1,13 +1,15 @@
 //! Roles, the clients' database and its extensions. Every statement can be repeated.
 
 use anyhow::Result;
-use orlop_contract::postgres::{
-    AUTH_DIR, DATABASE, KEYS_DIR, REPLICATION_PASSWORD, REPLICATION_USER, USER, USER_PASSWORD,
+use orlop_agent::files;
+use orlop_contract::{
+    backup::KEYS_DIR,
+    postgres::{AUTH_DIR, DATABASE, REPLICATION_PASSWORD, REPLICATION_USER, USER, USER_PASSWORD},
 };
 use tokio_postgres::Client;
 
 use super::Node;
-use crate::{programs, sql};
+use crate::sql;
 
 /// What `pg_rewind` calls on the primary (documentation of `pg_rewind`, "Notes").
 const REWIND_FUNCTIONS: &str = "pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), \
@@ -27,8 +29,8 @@ pub(super) struct Passwords {
 impl Passwords {
     pub(super) fn read() -> Result<Self> {
         Ok(Self {
-            user: programs::secret(AUTH_DIR, USER_PASSWORD)?,
-            replication: programs::secret(KEYS_DIR, REPLICATION_PASSWORD)?,
+            user: files::secret(AUTH_DIR, USER_PASSWORD)?,
+            replication: files::secret(KEYS_DIR, REPLICATION_PASSWORD)?,
         })
     }
 }

@@ -9,48 +9,31 @@ use std::{path::Path, time::Duration};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use jiff::Timestamp;
-use orlop_contract::postgres::{
-    Answer, DATABASE, DrillConfig, Origin, Recovery, RestoreConfig, SEARCH_PATH, SOCKET_DIR,
-    Search, Target, USER,
+use orlop_agent::files;
+use orlop_contract::{
+    backup::{Answer, Recovery, SEARCH_PATH, Search, Target},
+    postgres::{DATABASE, DrillConfig, Origin, RestoreConfig, SOCKET_DIR, USER},
 };
 use tokio::time::{Instant, sleep};
 use tokio_postgres::SimpleQueryMessage;
-use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::replay::Fetch;
 use self::replay::Replay;
 use crate::{
     history::{History, Mark},
     http, pgbackrest, programs, sql,
-    volume::{self, Volume},
+    volume::Volume,
 };
 
-/// Kubernetes copies this file into the status of the pod, where the operator reads it.
-const TERMINATION_LOG: &str = "/dev/termination-log";
 /// Longest wait of a drill for the answer of the backup server.
 const SEARCH_WAIT: Duration = Duration::from_mins(5);
 const SEARCH_PAUSE: Duration = Duration::from_secs(1);
-
-/// Runs a Job and leaves its result or its failure for the operator.
-pub(crate) async fn report(
-    job: impl Future<Output = Result<String>>,
-    stop: CancellationToken,
-) -> Result<()> {
-    let result = stop.run_until_cancelled(job).await;
-    let result = result.unwrap_or_else(|| Err(anyhow!("the pod was stopped")));
-    let sentence = match &result {
-        Ok(sentence) => sentence.clone(),
-        Err(error) => format!("{error:#}"),
-    };
-    programs::write(TERMINATION_LOG, &sentence)?;
-    result.map(|result| tracing::info!(result, "finished"))
-}
 
 pub(crate) async fn restore(config: &RestoreConfig) -> Result<String> {
     let volume = Volume::of_pod().await?;
     let restored = replace(&volume, config).await;
     // The node could not start again on a volume that a failed attempt has filled.
-    let removed = volume::remove(&volume.unfinished());
+    let removed = files::remove(&volume.unfinished());
     restored.and_then(|result| removed.map(|()| result))
 }
 
@@ -156,6 +139,6 @@ async fn download(host: &str, recovery: &Recovery, directory: &Path, used: u32) 
     ]);
     let copied = programs::run(&mut restore).await;
     copied.context("failed to copy the backup")?;
-    programs::write(directory.join("postgresql.auto.conf"), "")?;
+    files::write(directory.join("postgresql.auto.conf"), "")?;
     Replay::of_archive(directory, recovery, used).await
 }

@@ -9,7 +9,8 @@ use std::{
 
 use anyhow::{Context as _, Result, bail};
 use jiff::Timestamp;
-use orlop_contract::postgres::{Recovery, SOCKET_DIR};
+use orlop_agent::files;
+use orlop_contract::{backup::Recovery, postgres::SOCKET_DIR};
 use rustix::process::Signal;
 use tokio::{
     io::{AsyncBufReadExt as _, BufReader},
@@ -46,7 +47,7 @@ impl Replay {
             (None, None) => ("recovery_target", "immediate"),
         };
         // A store that was started after a failover may lack the history of the backup's timeline.
-        let label = programs::read(data.join("backup_label"))?;
+        let label = files::read(data.join("backup_label"))?;
         let timeline = if label.contains(&format!("START TIMELINE: {}\n", recovery.timeline)) {
             "current".to_owned()
         } else {
@@ -68,7 +69,7 @@ impl Replay {
             last_timeline: used,
             has_archive: false,
         };
-        volume::remove(&data.join("standby.signal"))?;
+        files::remove(&data.join("standby.signal"))?;
         Self::start(data, &fetch, "current", "").await
     }
 
@@ -97,10 +98,10 @@ recovery_target_action = promote
 recovery_target_timeline = '{timeline}'
 {target}"
         );
-        programs::write(CONFIG_FILE, &config)?;
-        programs::write(HBA_FILE, "local all all trust\n")?;
+        files::write(CONFIG_FILE, &config)?;
+        files::write(HBA_FILE, "local all all trust\n")?;
         volume::prepare(data)?;
-        programs::write(data.join("recovery.signal"), "")?;
+        files::write(data.join("recovery.signal"), "")?;
         let mut postgres = programs::postgres(data, CONFIG_FILE);
         let mut server = programs::spawn(postgres.stderr(Stdio::piped()))?;
         let log = server.stderr.take().context("PostgreSQL has no log")?;
@@ -131,7 +132,7 @@ recovery_target_timeline = '{timeline}'
         let reached = self.client.query_typed_one(query, &[]).await?.try_get(0)?;
         programs::stop(&mut self.server, Signal::INT).await?;
         // Patroni would start with the limit of the last run, and need a restart to lower it.
-        if volume::list(&self.data.join("pg_twophase"))?.is_empty() {
+        if files::list(&self.data.join("pg_twophase"))?.is_empty() {
             let mut postgres = programs::command("postgres");
             postgres.args(["--single", "-D"]).arg(&self.data);
             postgres.arg(format!("--config_file={CONFIG_FILE}"));
@@ -199,7 +200,7 @@ impl Fetch {
         // replaced data has used must not come again: their logs would collide in the store.
         let is_used = |timeline| self.timeline < timeline && timeline <= self.last_timeline;
         if history::timeline_of(file).is_some_and(is_used) {
-            return programs::write(destination, "").map(|()| true);
+            return files::write(destination, "").map(|()| true);
         }
         if !self.has_archive {
             return Ok(false);

@@ -2,7 +2,10 @@
 
 use anyhow::Result;
 use jiff::{SignedDuration, Timestamp};
-use orlop_contract::postgres::{NodeState, Protected, Schedule};
+use orlop_contract::{
+    backup::{Protected, Schedule},
+    postgres::NodeState,
+};
 
 use super::catalog::{self, Catalog};
 use crate::{pgbackrest, programs};

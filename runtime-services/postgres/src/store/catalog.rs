@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use orlop_contract::postgres::BackupInfo;
+use orlop_contract::backup::BackupInfo;
 
 use crate::{
     history::{History, Mark},

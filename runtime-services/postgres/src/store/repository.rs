@@ -11,9 +11,13 @@ use std::{
 
 use anyhow::{Context as _, Result, bail};
 use jiff::Timestamp;
-use orlop_contract::postgres::{
-    AUTHORITY, Bucket, DATA_DIR, ENCRYPTION_DIR, PASSPHRASE, S3_DIR, S3_KEY, S3_KEY_ID, STORE_DIR,
-    StoreConfig,
+use orlop_agent::files;
+use orlop_contract::{
+    backup::{
+        AUTHORITY, Bucket, ENCRYPTION_DIR, PASSPHRASE, S3_DIR, S3_KEY, S3_KEY_ID, STORE_DIR,
+        StoreConfig,
+    },
+    postgres::DATA_DIR,
 };
 use serde::Deserialize;
 use tokio::{
@@ -26,7 +30,7 @@ use super::catalog::{Backup, Catalog};
 use crate::{
     history::{self, History},
     pgbackrest::{self, Options, STANZA, option},
-    programs, volume,
+    programs,
     wal::{Position, Record, Segment},
 };
 
@@ -43,7 +47,7 @@ pub(super) fn configure(config: &StoreConfig) -> Result<()> {
         None => vec![option("repo1-path", &format!("{STORE_DIR}/store"))],
     };
     if config.is_encrypted {
-        let passphrase = programs::secret(ENCRYPTION_DIR, PASSPHRASE)?;
+        let passphrase = files::secret(ENCRYPTION_DIR, PASSPHRASE)?;
         options.push(option("repo1-cipher-type", "aes-256-cbc"));
         options.push(option("repo1-cipher-pass", &passphrase));
     }
@@ -67,8 +71,8 @@ fn of_bucket(bucket: &Bucket) -> Result<Options> {
         option("repo1-path", &bucket.path),
         option("repo1-s3-bucket", &bucket.name),
         option("repo1-s3-region", &bucket.region),
-        option("repo1-s3-key", &programs::secret(S3_DIR, S3_KEY_ID)?),
-        option("repo1-s3-key-secret", &programs::secret(S3_DIR, S3_KEY)?),
+        option("repo1-s3-key", &files::secret(S3_DIR, S3_KEY_ID)?),
+        option("repo1-s3-key-secret", &files::secret(S3_DIR, S3_KEY)?),
         option("repo1-storage-ca-file", AUTHORITIES_FILE),
     ];
     let amazon = format!("s3.{}.amazonaws.com", bucket.region);
@@ -78,12 +82,12 @@ fn of_bucket(bucket: &Bucket) -> Result<Options> {
     if bucket.endpoint.is_some() || bucket.name.contains('.') {
         options.push(option("repo1-s3-uri-style", "path"));
     }
-    let public = volume::list(Path::new(PUBLIC_DIR))?.into_iter();
+    let public = files::list(Path::new(PUBLIC_DIR))?.into_iter();
     let public = public.map(|name| Path::new(PUBLIC_DIR).join(name));
     let own = [Path::new(S3_DIR).join(AUTHORITY), PUBLIC_BUNDLE.into()];
     let files = own.into_iter().filter(|file| file.exists()).chain(public);
-    let authorities: Vec<_> = files.map(programs::read).collect::<Result<_>>()?;
-    programs::write(AUTHORITIES_FILE, &authorities.join("\n"))?;
+    let authorities: Vec<_> = files.map(files::read).collect::<Result<_>>()?;
+    files::write(AUTHORITIES_FILE, &authorities.join("\n"))?;
     Ok(options)
 }
 
@@ -176,7 +180,7 @@ impl Log {
             while unpacked.len() > 2
                 && let Some(later) = unpacked.pop_last()
             {
-                volume::remove(&scratch.0.join(later.to_string()))?;
+                files::remove(&scratch.0.join(later.to_string()))?;
             }
             if let Some(found) = scan(&scratch.0, *segment, &wanted).await? {
                 return Ok(Some(found));
@@ -224,7 +228,7 @@ impl Scratch {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
         let path = PathBuf::from(format!("/tmp/log-{number}"));
-        volume::remove(&path)?;
+        files::remove(&path)?;
         fs::create_dir(&path).context("failed to create a directory for the log")?;
         Ok(Self(path))
     }
@@ -232,7 +236,7 @@ impl Scratch {
 
 impl Drop for Scratch {
     fn drop(&mut self) {
-        if let Err(error) = volume::remove(&self.0) {
+        if let Err(error) = files::remove(&self.0) {
             tracing::warn!(error = format!("{error:#}"), "failed to remove a directory");
         }
     }

@@ -7,7 +7,10 @@ use std::time::Duration;
 
 use anyhow::Result;
 use jiff::{SignedDuration, Timestamp};
-use orlop_contract::postgres::{Answer, FLUSH_PATH, Recovery, Search, Target};
+use orlop_contract::{
+    backup::{Answer, Recovery, Search, Target},
+    postgres::FLUSH_PATH,
+};
 use tokio::time::{Instant, sleep};
 
 use super::{
@@ -179,5 +182,6 @@ fn recovery(catalog: &Catalog, backup: &Backup, line: &History, end: Option<Posi
             .filter(|end| *end >= backup.end)
             .map(|it| it.to_string()),
         last_timeline: catalog.last_timeline(),
+        shards: None,
     }
 }

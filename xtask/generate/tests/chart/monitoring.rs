@@ -14,7 +14,7 @@ const ENABLED: [&str; 4] = [
 ];
 
 /// Files that register or read metrics, and the prefixes that they add to the names.
-const SOURCES: [(&str, &[&str]); 18] = [
+const SOURCES: [(&str, &[&str]); 19] = [
     (
         "operator/controller/src/metrics.rs",
         &["", "controller_runtime_", "workqueue_"],
@@ -39,6 +39,7 @@ const SOURCES: [(&str, &[&str]); 18] = [
         &["orlop_valkey_"],
     ),
     ("operator/controller/src/statistics.rs", &[""]),
+    ("runtime-services/agent/src/metrics.rs", &[""]),
     ("runtime-services/api/src/metrics.rs", &[""]),
     ("runtime-services/api/src/store/servers.rs", &[""]),
     ("runtime-services/api/src/cache/metrics.rs", &[""]),

@@ -15,11 +15,11 @@ use tokio::{
 /// Variable with the path of SeaweedFS's program.
 const PROGRAM: &str = "ORLOP_SEAWEEDFS";
 const KEY_ID: &str = "suite";
-pub(super) const KEY: &str = "key-of-the-suite";
-pub(super) const PASSPHRASE: &str = "passphrase of the suite";
+pub(crate) const KEY: &str = "key-of-the-suite";
+pub(crate) const PASSPHRASE: &str = "passphrase of the suite";
 
 /// The server ends, and its files are deleted, when this value is dropped.
-pub(super) struct Bucket {
+pub(crate) struct Bucket {
     _server: Child,
     folder: PathBuf,
     address: SocketAddr,
@@ -35,7 +35,7 @@ impl Drop for Bucket {
 }
 
 impl Bucket {
-    pub(super) async fn start(namespace: &TestNamespace) -> Result<Self> {
+    pub(crate) async fn start(namespace: &TestNamespace) -> Result<Self> {
         let address = free_address_at(namespace.cluster.address()?)?;
         let folder = env::temp_dir().join(namespace.name());
         fs::create_dir(&folder)?;
@@ -99,7 +99,7 @@ impl Bucket {
     }
 
     /// Writes the Secret that [`Self::store`] names.
-    pub(super) async fn give_keys(
+    pub(crate) async fn give_keys(
         &self,
         namespace: &TestNamespace,
         key: &str,
@@ -116,7 +116,7 @@ impl Bucket {
     }
 
     /// The declaration of an encrypted store.
-    pub(super) fn store(&self, path: &str) -> Value {
+    pub(crate) fn store(&self, path: &str) -> Value {
         let endpoint = format!("https://{}", self.address);
         json!({
             "s3": {"bucket": "backups", "path": path, "endpoint": endpoint, "secretName": "store"},

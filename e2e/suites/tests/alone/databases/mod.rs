@@ -1,12 +1,12 @@
 //! The tests of `cargo xtask soak database`: failovers, restores and faults of a database.
 
-mod bucket;
+pub(crate) mod bucket;
 mod changes;
 mod disasters;
 mod failovers;
 mod faults;
 mod reads;
-mod restores;
+pub(crate) mod restores;
 
 use anyhow::Result;
 use orlop_suites::{

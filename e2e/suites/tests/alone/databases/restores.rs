@@ -100,17 +100,22 @@ fn to(moment: Moment) -> Value {
     json!({"to": {"time": moment.time}, "confirmed": true})
 }
 
-/// Writes for a while, with pauses. Returns moments of both phases in a random order, and all rows.
-async fn history(database: &Database, ledger: &Ledger) -> Result<(Vec<Moment>, BTreeSet<i64>)> {
-    database.reports_protection("Available", "").await?;
+/// Random numbers. It prints their seed.
+pub(crate) fn seeded() -> Result<impl FnMut() -> u64> {
     let mut state = soak_value(SEED, Timestamp::now().as_second().unsigned_abs())?;
     println!("{SEED}={state}");
-    let mut random = || {
+    Ok(move || {
         state = state
             .wrapping_mul(6_364_136_223_846_793_005)
             .wrapping_add(1);
         state >> 33
-    };
+    })
+}
+
+/// Writes for a while, with pauses. Returns moments of both phases in a random order, and all rows.
+async fn history(database: &Database, ledger: &Ledger) -> Result<(Vec<Moment>, BTreeSet<i64>)> {
+    database.reports_protection("Available", "").await?;
+    let mut random = seeded()?;
     let (access, mut moments) = (database.access("uri").await?, Vec::new());
     for number in 0..soak_value(MOMENTS, 10)? {
         let writer = ledger.writer(access.clone());
@@ -134,7 +139,7 @@ async fn history(database: &Database, ledger: &Ledger) -> Result<(Vec<Moment>, B
 }
 
 /// Kills the operator when the Restore is created, and each time that it has recorded a step.
-async fn kill_at_each_step(database: &Database, name: &str) -> Result<()> {
+pub(crate) async fn kill_at_each_step(database: &Database, name: &str) -> Result<()> {
     let operator = Operator::of(&database.namespace.cluster);
     let mut last = None;
     while last != Some(RestoreStep::Ended) {

@@ -2,6 +2,7 @@
 
 mod changes;
 mod faults;
+mod restores;
 mod shards;
 
 use anyhow::Result;

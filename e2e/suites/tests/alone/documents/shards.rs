@@ -20,7 +20,7 @@ const fn pods(shards: u8) -> u8 {
     6 + 3 * shards
 }
 
-fn hashed(database: &str, name: &str) -> Value {
+pub(super) fn hashed(database: &str, name: &str) -> Value {
     json!({"database": database, "name": name, "key": [{"field": "_id", "hashed": true}]})
 }
 

@@ -105,7 +105,11 @@ async fn alerts_fire_while_a_component_does_not_respond() -> Result<()> {
                 drop(paused);
                 Ok(())
             };
-            under_load(&shop, fault.check(namespace, &prometheus, pause, resume)).await?;
+            Box::pin(under_load(
+                &shop,
+                fault.check(namespace, &prometheus, pause, resume),
+            ))
+            .await?;
         }
         Ok(())
     });

@@ -73,7 +73,8 @@ impl Poll for MongoDbSource {
 
 async fn in_time<T>(questions: impl Future<Output = Result<T, Error>>) -> Result<T, ReadFailure> {
     let late = |_| ReadFailure::Unreachable("no answer in time".to_owned());
-    Ok(timeout(NODE_DEADLINE, questions).await.map_err(late)??)
+    let answer = timeout(NODE_DEADLINE, questions).await.map_err(late)?;
+    answer.map_err(connection::failure)
 }
 
 /// The state of a member, and whether it has clients if the source asks for that.
@@ -173,6 +174,10 @@ async fn request(
                 doc! {"replSetStepDown": 2 * WAIT_SECS, "secondaryCatchUpPeriodSecs": WAIT_SECS};
             (status.my_state == PRIMARY && status.term == *term, request)
         }
+        Command::RaiseTerm { term } => {
+            let status: Status = connection.ask(doc! {"replSetGetStatus": 1}).await?;
+            (status.term < *term, vote_request(part, *term))
+        }
         Command::SetUser {
             password,
             fingerprint,
@@ -201,6 +206,22 @@ async fn request(
     } else {
         Request::Outdated
     })
+}
+
+/// A member takes over the term of each candidate. This one has no data, so it gets no vote.
+fn vote_request(part: Part, term: i64) -> Document {
+    let nothing = doc! {"ts": bson::Timestamp { time: 0, increment: 0 }, "t": -1_i64};
+    doc! {
+        "replSetRequestVotes": 1,
+        "setName": part.name(),
+        "dryRun": true,
+        "term": term,
+        "candidateIndex": 0,
+        "configVersion": 0,
+        "configTerm": 0,
+        "lastWrittenOpTime": &nothing,
+        "lastAppliedOpTime": &nothing,
+    }
 }
 
 /// With MongoDB's defaults, the members wait 10 s for a lost primary. A mistaken election costs

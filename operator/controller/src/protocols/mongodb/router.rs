@@ -151,6 +151,7 @@ async fn run(source: &MongoDbSource, ip: IpAddr, command: &Command) -> Result<()
         Command::Initiate { .. }
         | Command::Reconfigure { .. }
         | Command::StepDown { .. }
+        | Command::RaiseTerm { .. }
         | Command::SetUser { .. } => Ok(()),
     }
 }

@@ -1,6 +1,9 @@
 //! Reads what a node knows about the replica set.
 
+use std::collections::BTreeSet;
+
 use bson::{DateTime, doc, oid::ObjectId};
+use orlop_contract::mongodb::RESTORES;
 use orlop_plan::mongodb::{Node, PrimaryView, Role, USER};
 use serde::{Deserialize, de::IgnoredAny};
 
@@ -79,6 +82,12 @@ struct Databases {
     databases: Vec<IgnoredAny>,
 }
 
+/// Answer of `distinct`.
+#[derive(Deserialize)]
+struct Distinct {
+    values: BTreeSet<String>,
+}
+
 pub(super) async fn read(connection: &mut Connection) -> Result<Node, Error> {
     let status = match connection.ask::<Status>(doc! {"replSetGetStatus": 1}).await {
         Err(error) if error.is("NotYetInitialized") => return Ok(Node::Empty),
@@ -116,6 +125,7 @@ pub(super) async fn read(connection: &mut Connection) -> Result<Node, Error> {
                 followers: followers.map(|it| it.id).collect(),
                 credentials: credentials(connection).await?,
                 was_shard: !connection.rows::<IgnoredAny>(identity).await?.is_empty(),
+                restores: restores(connection).await?,
                 has_data: !connection
                     .ask::<Databases>(databases)
                     .await?
@@ -143,6 +153,11 @@ pub(super) async fn credentials(connection: &mut Connection) -> Result<Option<St
             .and_then(|it| it.credentials)
             .unwrap_or_default()
     }))
+}
+
+async fn restores(connection: &mut Connection) -> Result<BTreeSet<String>, Error> {
+    let question = doc! {"distinct": RESTORES, "key": "_id", "$db": "config"};
+    Ok(connection.ask::<Distinct>(question).await?.values)
 }
 
 /// Whether a client is connected to this member. `runBy` marks the operations that a router has forwarded.

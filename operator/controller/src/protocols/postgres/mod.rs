@@ -9,7 +9,8 @@ use futures::future::{OptionFuture, join_all};
 use http::{Method, StatusCode};
 use orlop_contract::{
     HEALTH_PORT,
-    postgres::{NodeStatus, SEARCH_PATH, STATUS_PATH},
+    backup::{SEARCH_PATH, STATUS_PATH},
+    postgres::NodeStatus,
 };
 use orlop_plan::{Password, PostgresReading, PostgresSource, PostgresTask, ReadFailure};
 use serde::de::{DeserializeOwned, IgnoredAny};

@@ -1,22 +1,28 @@
-//! What all pods with the agent have in common: nodes, backup servers and Jobs.
+//! What all pods with an agent have in common: nodes, backup servers and Jobs.
 
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{
-    EnvVar, PersistentVolumeClaimVolumeSource, PodTemplateSpec, Probe, Volume,
+    Affinity, EnvVar, PersistentVolumeClaimVolumeSource, PodAffinity, PodAffinityTerm,
+    PodTemplateSpec, Probe, Volume,
 };
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use orlop_contract::{
     HEALTH_PORT,
-    postgres::{BACKUP_PORT, CONFIG, KEYS_DIR, SOCKET_DIR, VOLUME_DIR},
+    backup::KEYS_DIR,
+    mongodb,
+    postgres::{BACKUP_PORT, CONFIG, SOCKET_DIR, VOLUME_DIR},
 };
 use orlop_crds::{
-    Quantity,
+    DatabaseTierSpec, Quantity,
     pod::{PodOptions, Resources},
 };
 use serde_json::Value;
 
+use super::Names;
 use crate::{
-    kinds::tier::{DataNodes, Mounted, Rendering, Storage},
+    engine::validation::NAME_CHARS_MAX,
+    kinds::tier::{DataNodes, Mounted, Rendering, Storage, names::at_most},
     kube::pods,
 };
 
@@ -24,9 +30,75 @@ pub(super) const HEALTH: (&str, u16) = ("health", HEALTH_PORT);
 /// The port of pgBackRest.
 pub(super) const BACKUP: (&str, u16) = ("backup", BACKUP_PORT);
 
+/// Longest name of a Service or a Job, which is also the value of a label.
+pub(super) const LABEL_CHARS_MAX: usize = 63;
+
 /// A fast shutdown writes all changed buffers, up to a quarter of the memory, to a possibly slow
 /// disk.
 const GRACE_SECS: i64 = 120;
+
+/// The program that makes and restores the backups of an engine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Agent {
+    Postgres,
+    MongoDb,
+}
+
+impl Agent {
+    /// `None` for an external database.
+    pub(crate) fn of(spec: &DatabaseTierSpec) -> Option<Self> {
+        let postgres = spec.postgres.as_ref().map(|_| Self::Postgres);
+        postgres.or(spec.mongodb.as_ref().map(|_| Self::MongoDb))
+    }
+
+    /// Name of the Deployment, the Service and the claim of a database's backup server.
+    pub(crate) fn server(self, database: &str) -> String {
+        match self {
+            Self::Postgres => format!("{database}-pg-backup"),
+            Self::MongoDb => at_most(database, LABEL_CHARS_MAX, "mongo-backup"),
+        }
+    }
+
+    /// Name of the Secret with the password of that server.
+    pub(crate) fn keys(self, database: &str) -> String {
+        match self {
+            Self::Postgres => Names(database).keys(),
+            Self::MongoDb => self.server(database),
+        }
+    }
+
+    /// Name of the CronJob of the restore drill.
+    pub(super) fn drill(self, database: &str) -> String {
+        match self {
+            Self::Postgres => at_most(database, NAME_CHARS_MAX, "pg-drill"),
+            Self::MongoDb => at_most(database, NAME_CHARS_MAX, "mongo-drill"),
+        }
+    }
+
+    /// Lets the agent do `job` in the pod.
+    pub(super) fn run<'a>(
+        self,
+        mut pod: DataNodes<'a>,
+        job: &str,
+        config: &Value,
+    ) -> DataNodes<'a> {
+        let (command, variable): (&[_], _) = match self {
+            Self::Postgres => (&["tini-static", "--", "orlop-postgres-agent", job], CONFIG),
+            Self::MongoDb => {
+                pod.scratch.clear();
+                (&["orlop-mongodb-agent", job], mongodb::CONFIG)
+            }
+        };
+        pod.command = Some(command.iter().map(|it| (*it).to_owned()).collect());
+        pod.env.push(EnvVar {
+            name: variable.to_owned(),
+            // Kubernetes replaces `$(NAME)` in a value by another variable, and `$$` by `$`.
+            value: Some(config.to_string().replace('$', "$$")),
+            value_from: None,
+        });
+        pod
+    }
+}
 
 /// The parts that every pod of a database has, also without the agent.
 pub(super) fn base<'a>(
@@ -63,21 +135,9 @@ pub(super) fn base<'a>(
     }
 }
 
-/// Lets the agent do `job` in the pod. `keys`: name of the Secret with its certificate.
-pub(super) fn run<'a>(
-    mut pod: DataNodes<'a>,
-    job: &str,
-    config: &Value,
-    keys: &str,
-) -> DataNodes<'a> {
-    let command = ["tini-static", "--", "orlop-postgres-agent", job];
-    pod.command = Some(command.map(str::to_owned).into());
-    pod.env.push(EnvVar {
-        name: CONFIG.to_owned(),
-        // Kubernetes replaces `$(NAME)` in a value by another variable, and `$$` by `$`.
-        value: Some(config.to_string().replace('$', "$$")),
-        value_from: None,
-    });
+/// Lets the agent of PostgreSQL do `job` in the pod. `keys`: name of the Secret with its certificate.
+pub(super) fn run<'a>(pod: DataNodes<'a>, job: &str, config: &Value, keys: &str) -> DataNodes<'a> {
+    let mut pod = Agent::Postgres.run(pod, job, config);
     pod.mounted.push(Mounted::secret(keys.to_owned(), KEYS_DIR));
     pod
 }
@@ -106,5 +166,31 @@ pub(super) fn volume(claim: Option<String>) -> Volume {
             read_only: None,
         }),
         ..Volume::default()
+    }
+}
+
+/// Selects the Kubernetes node of the pod with these labels. Only pods on one node can share a volume.
+pub(super) fn node_of(labels: &[(&str, &str)]) -> PodAffinityTerm {
+    let labels = labels
+        .iter()
+        .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+    PodAffinityTerm {
+        label_selector: Some(LabelSelector {
+            match_labels: Some(labels.collect()),
+            match_expressions: None,
+        }),
+        topology_key: "kubernetes.io/hostname".to_owned(),
+        ..PodAffinityTerm::default()
+    }
+}
+
+/// Lets a pod run only on the node of the pod with this label.
+pub(super) fn beside(label: (&str, &str)) -> Affinity {
+    Affinity {
+        pod_affinity: Some(PodAffinity {
+            required_during_scheduling_ignored_during_execution: Some(vec![node_of(&[label])]),
+            preferred_during_scheduling_ignored_during_execution: None,
+        }),
+        ..Affinity::default()
     }
 }

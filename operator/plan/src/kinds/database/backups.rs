@@ -4,29 +4,27 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::{
     batch::v1::{CronJob, CronJobSpec, Job, JobTemplateSpec},
-    core::v1::PersistentVolumeClaim,
+    core::v1::{PersistentVolumeClaim, PodTemplateSpec},
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use orlop_contract::postgres::{DrillConfig, Protected};
-use orlop_crds::{Quantity, database_tier::RestoreDrill, quantity::Amount};
-use serde_json::json;
+use orlop_contract::backup::Protected;
+use orlop_crds::{DatabaseTierStatus, Quantity, pod::PodOptions, quantity::Amount};
 
 use super::{
-    agent,
+    agent::{self, Agent},
     keys::Keys,
-    pass::Pass,
     server::{self, Means, Server},
     validate::ValidatedBackups,
 };
 use crate::{
-    Kind, Object, ObjectName,
-    kinds::tier::Storage,
+    Kind, ObjectName, Observed,
+    kinds::tier::{Storage, Tier, Volumes},
     kube::{labels, metadata},
     program::job,
 };
 
 /// Role of a drill's Job and pod.
-const DRILL: &str = "drill";
+pub(super) const DRILL: &str = "drill";
 /// A restart of the backup server ends one attempt.
 const DRILL_ATTEMPTS: i32 = 2;
 /// Default size of the store in volumes of a node: two complete backups, and the log.
@@ -34,56 +32,66 @@ const STORE_FACTOR: u32 = 3;
 
 #[derive(Clone, Copy)]
 pub(super) struct Backups<'a> {
-    pub(super) pass: Pass<'a>,
+    pub(super) agent: Agent,
+    pub(super) tier: &'a Tier,
     pub(super) declared: &'a ValidatedBackups,
+    pub(super) pods: &'a PodOptions,
+    /// The volumes of the nodes.
+    pub(super) volumes: &'a Volumes,
+    /// Number of the nodes with different data: 1, or the number of shards.
+    pub(super) shards: u8,
+    pub(super) recorded: &'a DatabaseTierStatus,
+    pub(super) observed: &'a Observed,
 }
 
 impl<'a> Backups<'a> {
-    pub(super) fn of(pass: Pass<'a>) -> Option<Self> {
-        let declared = pass.postgres.backup.as_ref()?;
-        Some(Self { pass, declared })
-    }
-
     pub(super) fn server(self) -> Server<'a> {
         Server {
-            owner: self.pass.tier,
-            name: self.pass.names().backup(),
+            agent: self.agent,
+            owner: self.tier,
+            name: self.agent.server(&self.tier.name),
             store: &self.declared.store,
-            database: &self.pass.tier.name,
+            database: &self.tier.name,
         }
     }
 
-    pub(super) fn objects(self, image: &str, keys: &Keys) -> Vec<Object> {
-        let (pass, tier) = (self.pass, self.pass.tier);
-        let means = Means {
+    /// What its server runs with. The engine adds the hosts of the database.
+    pub(super) fn means(
+        self,
+        image: &'a str,
+        keys: &'a Keys,
+        hosts: impl FnOnce(&mut Protected),
+    ) -> Means<'a> {
+        let mut protected = Protected {
+            database: format!("{}/{}", self.tier.namespace, self.tier.name),
+            primary_host: String::new(),
+            members: Vec::new(),
+            schedule: self.declared.schedule.clone(),
+            keep_days: self.declared.keep_days,
+        };
+        hosts(&mut protected);
+        Means {
             image,
-            pods: &pass.postgres.pods,
+            pods: self.pods,
             resources: self.declared.resources.as_ref(),
             keys,
-            protects: Some(Protected {
-                database: format!("{}/{}", tier.namespace, tier.name),
-                primary_host: pass.host(&tier.name),
-                schedule: self.declared.schedule.clone(),
-                keep_days: self.declared.keep_days,
-            }),
-        };
-        let mut objects = Vec::from(self.server().objects(means, pass.observed));
-        let drill = self.declared.drill.as_ref();
-        objects.extend(drill.map(|drill| self.drill(drill, image, keys).into()));
-        objects
+            member_keys: None,
+            protects: Some(protected),
+        }
     }
 
     /// Name of the claim, if the store is a volume.
     pub(super) fn claim_name(self) -> Option<ObjectName> {
-        let name = ObjectName::new(Kind::PersistentVolumeClaim, &self.pass.names().backup());
+        let name = ObjectName::new(Kind::PersistentVolumeClaim, &self.server().name);
         self.declared.store.s3.is_none().then_some(name)
     }
 
     /// It has no owner reference, so the backups outlive the database.
     pub(super) fn claim(self) -> Option<PersistentVolumeClaim> {
-        let (name, volumes) = (self.claim_name()?.name, &self.pass.postgres.volumes);
+        let (name, volumes) = (self.claim_name()?.name, self.volumes);
         let declared = self.declared.store.volume.clone().unwrap_or_default();
-        let default = Amount::parse(volumes.size().as_str())? * STORE_FACTOR;
+        let default =
+            Amount::parse(volumes.size().as_str())? * (STORE_FACTOR * u32::from(self.shards));
         let wanted = Storage {
             size: declared
                 .storage
@@ -92,38 +100,35 @@ impl<'a> Backups<'a> {
                 .storage_class_name
                 .or_else(|| volumes.class().cloned()),
         };
-        let storage = match self.pass.observed.claim(&name) {
+        let storage = match self.observed.claim(&name) {
             Some(claim) => wanted.possible_for(claim)?,
             None => wanted,
         };
-        let mut claim = storage.claim(self.pass.tier, &name);
+        let mut claim = storage.claim(self.tier, &name);
         claim.metadata = ObjectMeta {
             labels: Some(self.labels(server::ROLE)),
             owner_references: None,
-            ..self.pass.tier.metadata(name)
+            ..self.tier.metadata(name)
         };
         Some(claim)
     }
 
     fn labels(self, role: &str) -> BTreeMap<String, String> {
-        let mut labels = self.pass.tier.labels();
+        let mut labels = self.tier.labels();
         labels.insert(labels::ROLE.to_owned(), role.to_owned());
         labels
     }
 
-    fn drill(self, drill: &RestoreDrill, image: &str, keys: &Keys) -> CronJob {
-        let (pass, postgres) = (self.pass, self.pass.postgres);
-        let query = drill.query.as_deref();
-        let config = DrillConfig {
-            backup_host: pass.host(&pass.names().backup()),
-            query: query.unwrap_or(RestoreDrill::DEFAULT_QUERY).to_owned(),
-        };
-        let pod = agent::base(image, &postgres.pods, postgres.resources.as_ref());
-        let pod = agent::run(pod, DRILL, &json!(config), &keys.name);
-        let mut template = pod.pod(pass.tier, agent::volume(None));
+    /// The CronJob of the drill, if one is declared. `pod` makes its pod for the declared query.
+    pub(super) fn drill(
+        self,
+        pod: impl FnOnce(Option<&str>) -> PodTemplateSpec,
+    ) -> Option<CronJob> {
+        let drill = self.declared.drill.as_ref()?;
+        let mut template = pod(drill.query.as_deref());
         agent::add_label(&mut template, labels::ROLE, DRILL);
-        CronJob {
-            metadata: pass.tier.metadata(pass.names().drill()),
+        Some(CronJob {
+            metadata: self.tier.metadata(self.agent.drill(&self.tier.name)),
             spec: CronJobSpec {
                 schedule: drill.schedule.clone(),
                 time_zone: Some("Etc/UTC".to_owned()),
@@ -131,7 +136,7 @@ impl<'a> Backups<'a> {
                 successful_jobs_history_limit: Some(1),
                 failed_jobs_history_limit: Some(1),
                 // A drill before the first backup could only fail.
-                suspend: Some(postgres.recorded.backup.is_none()),
+                suspend: Some(self.recorded.backup.is_none()),
                 job_template: JobTemplateSpec {
                     metadata: Some(ObjectMeta {
                         labels: Some(self.labels(DRILL)),
@@ -142,12 +147,12 @@ impl<'a> Backups<'a> {
                 starting_deadline_seconds: None,
             },
             status: None,
-        }
+        })
     }
 
     /// The Jobs of the drill, which its CronJob deletes.
     pub(super) fn drills(self) -> impl Iterator<Item = &'a Job> {
-        let jobs = self.pass.observed.jobs();
+        let jobs = self.observed.jobs();
         let jobs = jobs.filter(move |_| self.declared.drill.is_some());
         jobs.filter(|job| metadata::label(&job.metadata, labels::ROLE) == Some(DRILL))
     }

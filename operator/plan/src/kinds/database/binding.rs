@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::Secret;
-use orlop_contract::postgres::{AUTHORITY, DATABASE, POOLER_PORT, PORT, USER};
+use orlop_contract::{
+    backup::AUTHORITY,
+    postgres::{DATABASE, POOLER_PORT, PORT, USER},
+};
 
 use super::{Names, keys::Keys, pass::Pass, runner::Start};
 use crate::{

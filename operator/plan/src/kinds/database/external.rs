@@ -1,6 +1,6 @@
 //! An external database, of which Orlop only copies the binding.
 
-use orlop_contract::postgres::AUTHORITY;
+use orlop_contract::backup::AUTHORITY;
 use orlop_crds::{BindingReference, DatabaseTierStatus, Reason, RootCause};
 
 use super::{

@@ -2,13 +2,12 @@
 
 use orlop_contract::{
     HEALTH_PORT,
-    postgres::{BACKUP_PORT, POOLER_PORT, PORT},
+    postgres::{POOLER_PORT, PORT},
 };
 use orlop_crds::{Flow, database_tier::Store};
 
 use super::{
-    binding::READ_URI, patroni, restoring::ROLE as RESTORE_ROLE, server,
-    validate::ValidatedDatabase,
+    binding::READ_URI, patroni, restores::ROLE as RESTORE_ROLE, server, validate::ValidatedDatabase,
 };
 use crate::{
     Kind, Observed,
@@ -52,7 +51,7 @@ pub(super) fn of(database: &ValidatedDatabase, observed: &Observed) -> Vec<Flow>
     all
 }
 
-/// The flow from a backup server to its bucket.
+/// The flow from a backup server or a Job to its bucket.
 pub(crate) fn to_store(server: &Pods, store: &Store, namespace: &str) -> Vec<Flow> {
     let urls = store
         .s3
@@ -62,8 +61,7 @@ pub(crate) fn to_store(server: &Pods, store: &Store, namespace: &str) -> Vec<Flo
         .collect()
 }
 
-/// The flow from the Job that replaces the data of a database to the server that has the backups.
-pub(crate) fn of_restore(database: &str, server: &Pods) -> Flow {
-    let job = Pods::of(Kind::DatabaseTier, database).part(RESTORE_ROLE);
-    flow(&job, server, [BACKUP_PORT, HEALTH_PORT])
+/// The pods of the Jobs that replace the data of a database.
+pub(crate) fn restore_jobs(database: &str) -> Pods {
+    Pods::of(Kind::DatabaseTier, database).part(RESTORE_ROLE)
 }

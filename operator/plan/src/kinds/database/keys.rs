@@ -6,8 +6,10 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::Secret;
-use orlop_contract::postgres::{
-    AGENT_PASSWORD, AUTHORITY, CERTIFICATE, PRIVATE_KEY, REPLICATION_PASSWORD,
+use orlop_contract::mongodb::IDENTITY;
+use orlop_contract::{
+    backup::{AGENT_PASSWORD, AUTHORITY},
+    postgres::{CERTIFICATE, PRIVATE_KEY, REPLICATION_PASSWORD},
 };
 use serde_json::{Value, json};
 
@@ -16,9 +18,6 @@ use crate::{
     engine::diff::fingerprint,
     kinds::tier::{Tier, credentials},
 };
-
-/// Key of the certificate together with its private key, which MongoDB needs in one file.
-pub(super) const IDENTITY: &str = "tls.pem";
 
 const OF_CERTIFICATE: [&str; 3] = [AUTHORITY, CERTIFICATE, PRIVATE_KEY];
 
@@ -32,16 +31,26 @@ pub(crate) struct Keys {
 impl Keys {
     /// Reads the Secret `name`, and generates what is missing.
     pub(crate) fn of(owner: &Tier, name: String, observed: &Observed) -> Self {
-        let passwords = [AGENT_PASSWORD, REPLICATION_PASSWORD].map(|key| {
-            let generated = || credentials::generate(&observed.entropy, owner, key);
-            (key, stored(&name, key, observed).unwrap_or_else(generated))
-        });
+        let passwords = [AGENT_PASSWORD, REPLICATION_PASSWORD];
+        let passwords = passwords.map(|key| (key, password(owner, &name, key, observed)));
         let mut keys = Self::with_certificate(name, observed);
         keys.entries.extend(passwords);
         keys
     }
 
-    /// The same for a MongoDB, which needs no passwords.
+    /// Only the password of the backup server of a MongoDB. In the Secret of the members, it would restart them.
+    pub(super) fn of_agent(owner: &Tier, name: String, observed: &Observed) -> Self {
+        Self {
+            entries: [(
+                AGENT_PASSWORD,
+                password(owner, &name, AGENT_PASSWORD, observed),
+            )]
+            .into(),
+            name,
+        }
+    }
+
+    /// The keys of the members of a MongoDB, which need no passwords.
     pub(super) fn with_identity(name: String, observed: &Observed) -> Self {
         let mut keys = Self::with_certificate(name, observed);
         let parts = keys
@@ -122,6 +131,11 @@ impl Keys {
             ..Secret::default()
         }
     }
+}
+
+fn password(owner: &Tier, name: &str, key: &str, observed: &Observed) -> String {
+    stored(name, key, observed)
+        .unwrap_or_else(|| credentials::generate(&observed.entropy, owner, key))
 }
 
 fn stored(name: &str, key: &str, observed: &Observed) -> Option<String> {

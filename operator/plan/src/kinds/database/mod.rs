@@ -1,12 +1,13 @@
 //! DatabaseTier: PostgreSQL with its standbys and backups, MongoDB, or the binding of an external
-//! database. MongoDB has the module `mongodb`, and the others are about PostgreSQL.
+//! database. MongoDB has the module `mongodb`. It shares `agent`, `backups`, `keys`, `protection`, `restores`
+//! and `server` with PostgreSQL, which the other modules are about.
 //!
 //! Each node is a StatefulSet with one pod, in which `orlop-postgres-agent` runs PostgreSQL. With
 //! standbys, Patroni elects the primary. A backup server beside the nodes archives the log and makes
 //! the backups. None of that needs the operator, which only changes the set of nodes, restarts them
 //! in a safe order, and executes Restores.
 
-mod agent;
+pub(crate) mod agent;
 mod backups;
 mod binding;
 mod build;
@@ -23,6 +24,7 @@ mod patroni;
 mod plan;
 mod protection;
 pub(crate) mod protocol;
+mod restores;
 mod restoring;
 mod runner;
 pub(crate) mod server;
@@ -73,8 +75,9 @@ impl Reconcile for DatabaseTier {
         let mut secrets = vec![tier.object_name(binding::BINDING), names.variables()];
         match &database.engine {
             Engine::External { secret_name, .. } => secrets.push(secret_name.clone()),
-            Engine::MongoDb(_) => {
-                secrets.extend([tier.object_name(build::AUTH), mongodb::keys_name(tier)]);
+            Engine::MongoDb(mongodb) => {
+                secrets.push(tier.object_name(build::AUTH));
+                secrets.extend(mongodb.secrets());
             }
             Engine::Postgres(postgres) => {
                 let own = [build::AUTH, entry_point::STATEMENTS];
@@ -98,7 +101,7 @@ impl Reconcile for DatabaseTier {
         let pods = nodes.map(|node| pass.names().pod(node));
         let mut claims = pass.postgres.volumes.claims(pods, observed);
         claims.extend(restoring::claim(pass));
-        claims.extend(Backups::of(pass).and_then(Backups::claim_name));
+        claims.extend(pass.backups().and_then(Backups::claim_name));
         claims
     }
 
@@ -121,6 +124,7 @@ impl Reconcile for DatabaseTier {
         if let Engine::MongoDb(mongodb) = &database.engine {
             return Sources {
                 mongodb: mongodb.source(observed),
+                postgres: mongodb.backup_source(),
                 ..Sources::default()
             };
         }
@@ -130,7 +134,7 @@ impl Reconcile for DatabaseTier {
             let address = |node| Some((node, diagnosis::address(pass.pod(node)?)?));
             PostgresSource {
                 nodes: pass.with_pods().filter_map(address).collect(),
-                store: Backups::of(pass).map(|_| pass.host(&pass.names().backup())),
+                store: pass.backups().map(|_| pass.host(&pass.names().backup())),
                 search: None,
             }
         });

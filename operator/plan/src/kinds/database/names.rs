@@ -2,13 +2,11 @@
 
 use orlop_crds::database_tier::Postgres;
 
+use super::agent::{Agent, LABEL_CHARS_MAX};
 use crate::{
     engine::validation::NAME_CHARS_MAX,
     kinds::tier::names::{at_most, hash},
 };
-
-/// Longest name of a Job, which is also the value of a label.
-const JOB_CHARS_MAX: usize = 63;
 
 /// The names that follow from that of a DatabaseTier.
 #[derive(Clone, Copy, Debug)]
@@ -45,7 +43,7 @@ impl Names<'_> {
 
     /// Deployment, Service and claim of the backup server.
     pub(crate) fn backup(self) -> String {
-        format!("{}-pg-backup", self.0)
+        Agent::Postgres.server(self.0)
     }
 
     /// Secret with the certificate and the passwords that only the pods of the database use.
@@ -69,14 +67,13 @@ impl Names<'_> {
         format!("{}-{suffix}", self.scope())
     }
 
-    /// CronJob of the restore drill.
-    pub(crate) fn drill(self) -> String {
-        at_most(self.0, NAME_CHARS_MAX, "pg-drill")
-    }
-
     /// Job of the Restore with this UID.
     pub(crate) fn restore(self, uid: &str) -> String {
-        at_most(self.0, JOB_CHARS_MAX, &format!("pg-restore-{}", hash(uid)))
+        at_most(
+            self.0,
+            LABEL_CHARS_MAX,
+            &format!("pg-restore-{}", hash(uid)),
+        )
     }
 }
 
@@ -92,8 +89,9 @@ mod tests {
         );
         let (one, other) = (Names(&one), Names(&other));
         assert_eq!(one.node(8).len(), NAME_CHARS_MAX);
-        assert_eq!(one.drill().len(), NAME_CHARS_MAX);
-        assert_eq!(one.restore("uid").len(), JOB_CHARS_MAX);
+        assert_eq!(Agent::Postgres.drill(one.0).len(), NAME_CHARS_MAX);
+        assert_eq!(Agent::MongoDb.server(one.0).len(), LABEL_CHARS_MAX);
+        assert_eq!(one.restore("uid").len(), LABEL_CHARS_MAX);
         assert_ne!(one.node(1), other.node(1));
         assert_eq!(one.index_of_pod(&one.pod(3)), Some(3));
         assert_eq!(one.index_of_pod(&other.pod(3)), None);

@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod};
 
-use super::{Names, validate::ValidatedPostgres};
+use super::{Names, agent::Agent, backups::Backups, validate::ValidatedPostgres};
 use crate::{Observed, kinds::tier::Tier, kube::diagnosis};
 
 #[derive(Clone, Copy)]
@@ -15,6 +15,19 @@ pub(super) struct Pass<'a> {
 impl<'a> Pass<'a> {
     pub(super) fn names(self) -> Names<'a> {
         Names(&self.tier.name)
+    }
+
+    pub(super) fn backups(self) -> Option<Backups<'a>> {
+        Some(Backups {
+            agent: Agent::Postgres,
+            tier: self.tier,
+            declared: self.postgres.backup.as_ref()?,
+            pods: &self.postgres.pods,
+            volumes: &self.postgres.volumes,
+            shards: 1,
+            recorded: &self.postgres.recorded,
+            observed: self.observed,
+        })
     }
 
     pub(super) fn host(self, service: &str) -> String {

@@ -1,13 +1,17 @@
 //! The plan for a database with nodes.
 
 use jiff::Timestamp;
+use k8s_openapi::api::core::v1::PodTemplateSpec;
+use orlop_contract::postgres::DrillConfig;
 use orlop_crds::{
     DatabaseTierStatus, Reason,
-    database_tier::{RestoreRecord, RestoreStep},
+    database_tier::{RestoreDrill, RestoreRecord, RestoreStep},
 };
+use serde_json::json;
 
 use super::{
-    backups::Backups,
+    agent,
+    backups::DRILL,
     build::Builder,
     nodes::{Layout, Turn},
     pass::Pass,
@@ -59,7 +63,9 @@ pub(super) fn plan(pass: Pass<'_>, now: Timestamp) -> Report<DatabaseTierStatus>
     writes.list.extend(claims);
 
     let restore = restoring::advance(pass, stage, view.last_primary(), reading);
-    let protection = Backups::of(pass).map(|backups| Protection::new(backups, reading, now));
+    let protection = pass
+        .backups()
+        .map(|backups| Protection::new(backups, reading, now));
     let status = DatabaseTierStatus {
         backup: protection.as_ref().and_then(Protection::status),
         old_data: restoring::old_data(pass, restore.as_ref(), reading),
@@ -81,7 +87,7 @@ pub(super) fn plan(pass: Pass<'_>, now: Timestamp) -> Report<DatabaseTierStatus>
 }
 
 fn writes(view: &View<'_>, builder: &Builder<'_>, runner: &Runner, turn: Option<Turn>) -> Writes {
-    let (pass, backups) = (view.pass, Backups::of(view.pass));
+    let (pass, backups) = (view.pass, view.pass.backups());
     let mut objects = Vec::new();
     if view.layout.has_patroni || patroni::runs(pass) {
         let is_starting = |record: &&RestoreRecord| record.step == RestoreStep::Starting;
@@ -99,10 +105,24 @@ fn writes(view: &View<'_>, builder: &Builder<'_>, runner: &Runner, turn: Option<
     objects.extend(restoring::objects(pass, &runner.image));
     let mut keep = Vec::from_iter(restoring::kept_job(pass));
     if let Some(backups) = backups {
-        objects.extend(backups.objects(&runner.image, &builder.keys));
+        let primary = pass.host(&pass.tier.name);
+        let means = backups.means(&runner.image, &builder.keys, |it| it.primary_host = primary);
+        objects.extend(backups.server().objects(means, pass.observed));
+        let drill = backups.drill(|query| drill_pod(pass, &runner.image, query));
+        objects.extend(drill.map(Object::from));
         // Last, because the API server may refuse a larger size for ever.
         objects.extend(backups.claim().map(Object::from));
         keep.extend(backups.drills().map(job::name));
     }
     Writes::new(objects, keep, Some(&pass.postgres.recorded), pass.observed)
+}
+
+fn drill_pod(pass: Pass<'_>, image: &str, query: Option<&str>) -> PodTemplateSpec {
+    let config = DrillConfig {
+        backup_host: pass.host(&pass.names().backup()),
+        query: query.unwrap_or(RestoreDrill::DEFAULT_QUERY).to_owned(),
+    };
+    let pod = agent::base(image, &pass.postgres.pods, pass.postgres.resources.as_ref());
+    let pod = agent::run(pod, DRILL, &json!(config), &pass.names().keys());
+    pod.pod(pass.tier, agent::volume(None))
 }

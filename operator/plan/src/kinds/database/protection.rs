@@ -2,12 +2,15 @@
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use orlop_contract::postgres::{NodeState, Role, Space, StoreStatus};
+use orlop_contract::{
+    backup::{Space, StoreStatus},
+    postgres::{NodeState, Role},
+};
 use orlop_crds::{
     CommonStatus as _, ConditionType, Reason, RootCause, database_tier::BackupsStatus,
 };
 
-use super::{backups::Backups, protocol::PostgresReading};
+use super::{agent::Agent, backups::Backups, protocol::PostgresReading};
 use crate::{
     ConditionUpdate,
     engine::condition::whole_second,
@@ -19,6 +22,7 @@ pub(super) struct Protection<'a> {
     backups: Backups<'a>,
     /// `None` if the server has not answered, or has not read its store yet.
     store: Option<&'a StoreStatus>,
+    /// The primary of a PostgreSQL.
     primary: Option<&'a NodeState>,
     /// Whether the last poll is known.
     is_polled: bool,
@@ -43,7 +47,7 @@ impl<'a> Protection<'a> {
     }
 
     pub(super) fn status(&self) -> Option<BackupsStatus> {
-        let recorded = &self.backups.pass.postgres.recorded.backup;
+        let recorded = &self.backups.recorded.backup;
         let Some(store) = self.store else {
             return recorded.clone();
         };
@@ -52,7 +56,11 @@ impl<'a> Protection<'a> {
             return recorded.clone().filter(|_| store.problem.is_some());
         };
         let is_archived = |node: &NodeState| node.has_archive && !node.is_archive_late;
-        let follows = store.problem.is_none() && self.primary.is_some_and(is_archived);
+        let follows = match self.backups.agent {
+            Agent::Postgres => self.primary.is_some_and(is_archived),
+            Agent::MongoDb => store.archive_failure.is_none() && !store.awaits_backup,
+        };
+        let follows = follows && store.problem.is_none();
         Some(BackupsStatus {
             last: last.label.clone(),
             last_at: Time(last.ended_at),
@@ -63,8 +71,8 @@ impl<'a> Protection<'a> {
 
     pub(super) fn condition(&self) -> Option<ConditionUpdate> {
         let kind = ConditionType::DataProtected;
-        let (pass, server) = (self.backups.pass, self.backups.server());
-        let cause = match (server.absence(pass.observed, self.now), self.store) {
+        let server = self.backups.server();
+        let cause = match (server.absence(self.backups.observed, self.now), self.store) {
             (Some(cause), _) => Some(cause),
             (None, Some(store)) => self.cause(store).or_else(|| self.failed_drill()),
             (None, None) if self.is_polled => {
@@ -72,7 +80,7 @@ impl<'a> Protection<'a> {
                 Some(server.cause(Reason::Starting, message))
             }
             (None, None) => {
-                let recorded = pass.postgres.recorded.condition(kind)?;
+                let recorded = self.backups.recorded.condition(kind)?;
                 return ConditionUpdate::unchanged(recorded, kind);
             }
         };
@@ -107,19 +115,29 @@ impl<'a> Protection<'a> {
             let message = "the log of the primary does not reach the store, and fills its volume";
             return Some(server.cause(Reason::ArchiveFailing, message.to_owned()));
         }
+        if let Some(failure) = &store.archive_failure {
+            let message = format!(
+                "the changes do not reach the store: {}",
+                diagnosis::quoted(failure)
+            );
+            return Some(server.cause(Reason::ArchiveFailing, message));
+        }
         if let Some(failure) = &store.failure {
             let message = format!("the last backup has failed: {}", diagnosis::quoted(failure));
             return Some(server.cause(Reason::BackupFailed, message));
         }
-        let message = "the first backup is not complete yet".to_owned();
-        let is_empty = store.backups.is_empty();
-        is_empty.then(|| server.cause(Reason::Starting, message))
+        let message = match store.backups.first() {
+            None => "the first backup is not complete yet",
+            Some(_) if store.awaits_backup => "no backup leads to the present state yet",
+            Some(_) => return None,
+        };
+        Some(server.cause(Reason::Starting, message.to_owned()))
     }
 
     /// Why a drill cannot start, or the failure of the last one that has ended.
     fn failed_drill(&self) -> Option<RootCause> {
-        let observed = self.backups.pass.observed;
-        let component = &self.backups.pass.tier.component;
+        let observed = self.backups.observed;
+        let component = &self.backups.tier.component;
         for job in self.backups.drills().filter(|job| !job::is_finished(job)) {
             let cause = job::blocking_cause(job, observed, self.now);
             if let Some(cause) = cause.filter(|it| !it.reason.is_transient()) {

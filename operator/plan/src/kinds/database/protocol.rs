@@ -1,8 +1,13 @@
 //! How the operator polls the agents in the pods of a database, and sends commands to them.
+//!
+//! The backup server of a MongoDB has the same interface as that of a PostgreSQL.
 
 use std::{collections::BTreeMap, net::IpAddr};
 
-use orlop_contract::postgres::{Answer, NodeState, Search, StoreStatus};
+use orlop_contract::{
+    backup::{Answer, Search, StoreStatus},
+    postgres::NodeState,
+};
 
 use crate::{Password, Source};
 

@@ -8,11 +8,10 @@
 //! 4. `Ended`: the other nodes start, and copy the new data.
 
 use k8s_openapi::api::batch::v1::Job;
-use orlop_contract::postgres::{DISCARD_PATH, Origin, RestoreConfig, Role, restore_key};
+use orlop_contract::postgres::{DISCARD_PATH, Origin, RestoreConfig, Role};
 use orlop_crds::{
     Restore,
     database_tier::{OldData, RestoreRecord, RestoreStep},
-    restore::RestorePhase,
 };
 use serde_json::json;
 
@@ -22,6 +21,7 @@ use super::{
     pass::Pass,
     patroni,
     protocol::{PostgresReading, PostgresTask},
+    restores::{self, ATTEMPTS, ROLE, find, key, old_data_of},
     runner,
 };
 use crate::{
@@ -30,12 +30,6 @@ use crate::{
     kube::{diagnosis, labels},
     program::job,
 };
-
-/// Role of the pod of a restore's Job.
-pub(super) const ROLE: &str = "restore";
-
-/// Attempts of the Job. A backup server that restarts ends one.
-const ATTEMPTS: i32 = 3;
 
 /// What the recorded step allows.
 #[derive(Clone, Copy, Debug)]
@@ -57,7 +51,11 @@ impl<'a> Stage<'a> {
             .as_ref()
             .map(|record| (record, record.step))
         {
-            Some((record, RestoreStep::Replacing)) => Self::Stopped(record),
+            // Only a MongoDB records the first and the last of these.
+            Some((
+                record,
+                RestoreStep::Moving | RestoreStep::Replacing | RestoreStep::Returning,
+            )) => Self::Stopped(record),
             // A new database must not start for the moment before it is stopped.
             Some((record, RestoreStep::Stopping)) if pass.pod(record.node).is_none() => {
                 Self::Stopped(record)
@@ -68,9 +66,7 @@ impl<'a> Stage<'a> {
             Some((record, RestoreStep::Stopping | RestoreStep::Starting)) => Self::Alone(record),
             Some((_, RestoreStep::Ended)) | None => {
                 let is_new = recorded.primary.is_none() && !pass.is_ready(0);
-                let mut restores = pass.observed.restores.iter();
-                let awaited =
-                    restores.find(|it| is_new && phase(it) != Some(RestorePhase::Succeeded));
+                let awaited = restores::awaited(pass.observed).filter(|_| is_new);
                 awaited.map_or(Self::Serving, Self::Held)
             }
         }
@@ -98,19 +94,6 @@ impl<'a> Stage<'a> {
     }
 }
 
-pub(super) fn phase(restore: &Restore) -> Option<RestorePhase> {
-    restore.status.as_ref()?.phase
-}
-
-fn find<'a>(pass: Pass<'a>, record: &RestoreRecord) -> Option<&'a Restore> {
-    let mut restores = pass.observed.restores.iter();
-    restores.find(|restore| restore.metadata.uid.as_ref() == Some(&record.uid))
-}
-
-fn key(pass: Pass<'_>, restore: &str) -> String {
-    restore_key(&pass.tier.namespace, &pass.tier.name, restore)
-}
-
 /// The record after this pass. `primary`: the present or the last primary.
 pub(super) fn advance(
     pass: Pass<'_>,
@@ -120,26 +103,24 @@ pub(super) fn advance(
 ) -> Option<RestoreRecord> {
     let Some(record) = stage.record() else {
         let last = pass.postgres.recorded.restore.as_ref();
-        // The last Restore must have read its result before the record is replaced.
-        let is_read = last.and_then(|it| find(pass, it)).and_then(phase);
-        let next = (is_read != Some(RestorePhase::Accepted)).then(|| begin(pass, primary, reading));
-        return next.flatten().or_else(|| last.cloned());
+        return begin(pass, last, primary, reading).or_else(|| last.cloned());
     };
     let mut next = record.clone();
     let job = pass.observed.job(&pass.names().restore(&record.uid));
-    let result = job.and_then(|job| job::result(job, pass.observed));
-    let message = job.and_then(|job| job::last_message(job, pass.observed));
-    let message = message.map(|message| diagnosis::quoted(message.trim()));
-    match (record.step, result) {
-        (RestoreStep::Replacing, Some(Ok(()))) => {
-            (next.step, next.result) = (RestoreStep::Starting, message);
+    match (
+        record.step,
+        job.and_then(|job| restores::outcome(job, pass.observed)),
+    ) {
+        (RestoreStep::Replacing, Some(Ok(result))) => {
+            (next.step, next.result) = (RestoreStep::Starting, result);
         }
-        (RestoreStep::Replacing, Some(Err(clause))) => {
-            let failure = message.unwrap_or_else(|| format!("the Job {clause}"));
+        (RestoreStep::Replacing, Some(Err(failure))) => {
             (next.step, next.failure) = (RestoreStep::Ended, Some(failure));
         }
-        (RestoreStep::Stopping | RestoreStep::Replacing, _) if find(pass, record).is_none() => {
-            let failure = "the Restore was deleted".to_owned();
+        (RestoreStep::Stopping | RestoreStep::Replacing, _)
+            if find(record, pass.observed).is_none() =>
+        {
+            let failure = restores::DELETED.to_owned();
             (next.step, next.failure) = (RestoreStep::Ended, Some(failure));
         }
         (RestoreStep::Stopping, _) if pass.with_pods().all(|node| node == record.node) => {
@@ -152,24 +133,20 @@ pub(super) fn advance(
 }
 
 /// The first record of the oldest accepted Restore.
-fn begin(pass: Pass<'_>, primary: u8, reading: Option<&PostgresReading>) -> Option<RestoreRecord> {
-    let restores = pass.observed.restores.iter();
-    let accepted = restores.filter(|it| phase(it) == Some(RestorePhase::Accepted));
-    let restore = accepted.min_by_key(|it| (&it.metadata.creation_timestamp, &it.metadata.name))?;
-    let mut record = RestoreRecord {
-        name: restore.metadata.name.clone()?,
-        uid: restore.metadata.uid.clone()?,
-        step: RestoreStep::Stopping,
-        node: primary,
-        result: None,
-        failure: None,
-    };
+fn begin(
+    pass: Pass<'_>,
+    last: Option<&RestoreRecord>,
+    primary: u8,
+    reading: Option<&PostgresReading>,
+) -> Option<RestoreRecord> {
+    let (restore, mut record) = restores::next(last, pass.observed)?;
+    record.node = primary;
     // The data itself knows the restores from which it comes.
     if pass.is_ready(primary) && runner::agent_image(pass).is_some() {
         let state = reading?.nodes.get(&primary)?;
-        if state.restores.contains(&key(pass, &record.name)) {
+        if state.restores.contains(&key(pass.tier, &record.name)) {
             record.step = RestoreStep::Ended;
-            record.result = Some("a Restore of this name has run before".to_owned());
+            record.result = Some(restores::HAS_RUN.to_owned());
         }
     }
     if let Some(name) = old_data_of(restore) {
@@ -180,14 +157,10 @@ fn begin(pass: Pass<'_>, primary: u8, reading: Option<&PostgresReading>) -> Opti
     Some(record)
 }
 
-fn old_data_of(restore: &Restore) -> Option<&String> {
-    restore.spec.from.as_ref()?.old_data.as_ref()
-}
-
 /// The Job that must stay: while it runs, and for its log after a failure.
 pub(super) fn kept_job(pass: Pass<'_>) -> Option<ObjectName> {
     let record = pass.postgres.recorded.restore.as_ref()?;
-    let has_failed = record.failure.is_some() && find(pass, record).is_some();
+    let has_failed = record.failure.is_some() && find(record, pass.observed).is_some();
     let name = ObjectName::new(Kind::Job, &pass.names().restore(&record.uid));
     (record.step == RestoreStep::Replacing || has_failed).then_some(name)
 }
@@ -207,13 +180,13 @@ pub(super) fn objects(pass: Pass<'_>, image: &str) -> Vec<Object> {
     };
     let name = names.restore(&record.uid);
     let is_due = pass.with_pods().next().is_none() && pass.observed.job(&name).is_none();
-    let restore = find(pass, record).filter(|_| is_due);
+    let restore = find(record, pass.observed).filter(|_| is_due);
     let Some((origin, keys)) = restore.and_then(|restore| origin(pass, restore)) else {
         return Vec::new();
     };
     let config = RestoreConfig {
         name: record.name.clone(),
-        key: key(pass, &record.name),
+        key: key(pass.tier, &record.name),
         origin,
     };
     let pod = agent::base(image, &postgres.pods, postgres.resources.as_ref());
@@ -267,6 +240,7 @@ pub(super) fn old_data(
         all.extend(state.old_data.iter().map(|restore| OldData {
             restore: restore.clone(),
             node: **node,
+            ..OldData::default()
         }));
     }
     // Known before the node answers, so that a database that does not start can get its data back.
@@ -275,6 +249,7 @@ pub(super) fn old_data(
     all.extend(replaced.map(|record| OldData {
         restore: record.name.clone(),
         node: record.node,
+        ..OldData::default()
     }));
     all.sort();
     all.dedup();
@@ -283,12 +258,7 @@ pub(super) fn old_data(
 
 /// Commands that delete the data that confirmed Restores have replaced.
 pub(super) fn discards(pass: Pass<'_>, reading: &PostgresReading) -> Vec<Action> {
-    let is_confirmed = |name: &&String| {
-        pass.observed.restores.iter().any(|restore| {
-            let has_ended = phase(restore).is_some_and(|it| it != RestorePhase::Accepted);
-            restore.spec.confirmed && has_ended && restore.metadata.name.as_ref() == Some(name)
-        })
-    };
+    let is_confirmed = |name: &&String| restores::is_confirmed(name, pass.observed);
     let task = |(node, name): (&u8, &String)| {
         Some(Action::Postgres(Box::new(PostgresTask {
             host: diagnosis::address(pass.pod(*node)?)?.to_string(),

@@ -5,14 +5,15 @@ use jiff::Timestamp;
 use k8s_openapi::{
     api::{
         apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy},
-        core::v1::{Affinity, PodAffinity, PodAffinityTerm, WeightedPodAffinityTerm},
+        core::v1::{Affinity, PodAffinity, Volume, WeightedPodAffinityTerm},
     },
     apimachinery::pkg::apis::meta::v1::LabelSelector,
 };
-use orlop_contract::postgres::{
-    Bucket, ENCRYPTION_DIR, PASSPHRASE, Protected, S3_DIR, S3_KEY, S3_KEY_ID, STORE_DIR,
+use orlop_contract::backup::{
+    Bucket, ENCRYPTION_DIR, KEYS_DIR, PASSPHRASE, Protected, S3_DIR, S3_KEY, S3_KEY_ID, STORE_DIR,
     StoreConfig, StoreProblem,
 };
+use orlop_contract::mongodb::MEMBER_KEYS_DIR;
 use orlop_crds::{
     Quantity, Reason, RootCause,
     database_tier::{S3Store, Store},
@@ -20,7 +21,10 @@ use orlop_crds::{
 };
 use serde_json::json;
 
-use super::{Names, agent, keys::Keys};
+use super::{
+    agent::{self, Agent},
+    keys::Keys,
+};
 use crate::{
     Kind, Object, ObjectName, Observed,
     kinds::tier::{DataNodes, Mounted, Tier, credentials, service},
@@ -34,6 +38,7 @@ use crate::{
 pub(super) const ROLE: &str = labels::BACKUP_ROLE;
 
 pub(crate) struct Server<'a> {
+    pub(crate) agent: Agent,
     pub(crate) owner: &'a Tier,
     /// Name of the Deployment and of the Service.
     pub(crate) name: String,
@@ -48,6 +53,8 @@ pub(crate) struct Means<'a> {
     pub(crate) pods: &'a PodOptions,
     pub(crate) resources: Option<&'a Resources>,
     pub(crate) keys: &'a Keys,
+    /// Name of the Secret with the certificate of a MongoDB's members.
+    pub(crate) member_keys: Option<String>,
     /// `None` for a server that only reads.
     pub(crate) protects: Option<Protected>,
 }
@@ -89,30 +96,38 @@ pub(crate) fn is_same_store(one: &Store, other: &Store) -> bool {
 
 impl Server<'_> {
     pub(crate) fn objects(&self, means: Means<'_>, observed: &Observed) -> [Object; 2] {
-        let (owner, ports) = (self.owner, [agent::HEALTH, agent::BACKUP]);
-        let config = StoreConfig {
-            s3: self.store.s3.as_ref().map(|s3| self.bucket(s3)),
-            is_encrypted: self.store.encryption_secret_name.is_some(),
-            protects: means.protects,
+        let ports: &[_] = match self.agent {
+            Agent::Postgres => &[agent::HEALTH, agent::BACKUP],
+            Agent::MongoDb => &[agent::HEALTH],
         };
+        let (owner, config) = (self.owner, self.config(means.protects));
         let content = |secret: Needed<'_>| observed.secret(secret.name).map(|it| &it.data);
         let contents: Vec<_> = needed(self.store).map(content).collect();
-        let mounted = needed(self.store).map(|it| Mounted::secret(it.name.clone(), it.path));
-        let claim = config.s3.is_none().then(|| Names(self.database).backup());
         let default = default_resources();
-        let pod = DataNodes {
-            ports: agent::ports(&ports),
-            data_path: STORE_DIR,
-            mounted: mounted.collect(),
+        let mut pod = DataNodes {
+            ports: agent::ports(ports),
             readiness: Some(agent::readiness()),
-            affinity: claim.as_ref().map(|_| self.beside_volume()),
+            affinity: self.store.s3.is_none().then(|| self.beside_volume()),
             config: means.keys.fingerprint(&json!(contents)),
             ..agent::base(means.image, means.pods, means.resources.or(Some(&default)))
         };
-        let pod = agent::run(pod, "store", &json!(config), &means.keys.name);
-        let mut template = pod.pod(owner, agent::volume(claim));
+        let volume = self.mount_store(&mut pod);
+        pod.mounted
+            .push(Mounted::secret(means.keys.name.clone(), KEYS_DIR));
+        pod.mounted.extend(
+            means
+                .member_keys
+                .map(|it| Mounted::secret(it, MEMBER_KEYS_DIR)),
+        );
+        let mut template = self
+            .agent
+            .run(pod, "store", &json!(config))
+            .pod(owner, volume);
         agent::add_label(&mut template, labels::ROLE, ROLE);
-        let service = service(owner, self.name.clone(), Some(ROLE), &ports);
+        if self.agent == Agent::MongoDb {
+            agent::add_label(&mut template, labels::BACKUP_SERVER, &self.name);
+        }
+        let service = service(owner, self.name.clone(), Some(ROLE), ports);
         let deployment = Deployment {
             metadata: owner.metadata(self.name.clone()),
             spec: Some(DeploymentSpec {
@@ -133,6 +148,27 @@ impl Server<'_> {
             status: None,
         };
         [service.into(), deployment.into()]
+    }
+
+    pub(super) fn config(&self, protects: Option<Protected>) -> StoreConfig {
+        StoreConfig {
+            s3: self.store.s3.as_ref().map(|s3| self.bucket(s3)),
+            is_encrypted: self.store.encryption_secret_name.is_some(),
+            protects,
+        }
+    }
+
+    /// Gives a pod the Secrets of the store, and returns the source of its volume.
+    pub(super) fn mount_store(&self, pod: &mut DataNodes<'_>) -> Volume {
+        pod.data_path = STORE_DIR;
+        pod.mounted
+            .extend(needed(self.store).map(|it| Mounted::secret(it.name.clone(), it.path)));
+        agent::volume(
+            self.store
+                .s3
+                .is_none()
+                .then(|| self.agent.server(self.database)),
+        )
     }
 
     fn bucket(&self, s3: &S3Store) -> Bucket {
@@ -156,17 +192,9 @@ impl Server<'_> {
     /// Only the pods of one node can share the volume.
     fn beside_volume(&self) -> Affinity {
         let selector = [(labels::OWNER_NAME, self.database), (labels::ROLE, ROLE)];
-        let selector = selector.map(|(name, value)| (name.to_owned(), value.to_owned()));
         let term = WeightedPodAffinityTerm {
             weight: 100,
-            pod_affinity_term: PodAffinityTerm {
-                label_selector: Some(LabelSelector {
-                    match_labels: Some(selector.into()),
-                    match_expressions: None,
-                }),
-                topology_key: "kubernetes.io/hostname".to_owned(),
-                ..PodAffinityTerm::default()
-            },
+            pod_affinity_term: agent::node_of(&selector),
         };
         Affinity {
             pod_affinity: Some(PodAffinity {

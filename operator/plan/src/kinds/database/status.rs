@@ -2,12 +2,13 @@
 
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
-use orlop_contract::postgres::{DATABASE, NodeState, PORT, Role, SCOPE_LABEL, Space};
+use orlop_contract::{
+    backup::Space,
+    postgres::{DATABASE, NodeState, PORT, Role, SCOPE_LABEL},
+};
 use orlop_crds::{
-    BindingReference, CommonStatus as _, ConditionType, DatabaseTierStatus, Reason, Restore,
-    RootCause,
+    BindingReference, CommonStatus as _, ConditionType, DatabaseTierStatus, Reason, RootCause,
     database_tier::{EffectiveDatabase, Primary, RestoreRecord, RestoreStep},
-    restore::RestorePhase,
 };
 
 use super::{
@@ -16,7 +17,8 @@ use super::{
     pass::Pass,
     patroni::State,
     protocol::PostgresReading,
-    restoring::{self, Stage},
+    restores,
+    restoring::Stage,
 };
 use crate::{
     Kind, ObjectName, Readiness,
@@ -77,7 +79,7 @@ impl View<'_> {
                 .full_volume()
                 .or_else(|| self.lost_volumes())
                 .or_else(|| self.missing_node()),
-            Stage::Held(restore) => Some(self.held(restore)),
+            Stage::Held(restore) => Some(restores::held(pass.tier, restore)),
             Stage::Alone(record) | Stage::Stopped(record) => Some(self.restoring(record)),
         };
         if let Some(cause) = cause.or_else(|| self.change(turn, is_changing)) {
@@ -202,30 +204,11 @@ impl View<'_> {
         Some(self.pass.tier.cause(Reason::Progressing, detail))
     }
 
-    fn held(&self, restore: &Restore) -> RootCause {
-        let name = restore.metadata.name.as_deref().unwrap_or_default();
-        let (tier, detail) = (self.pass.tier, "the new database waits for this Restore");
-        let reason = match restoring::phase(restore) {
-            Some(RestorePhase::Refused) => Reason::RestoreRefused,
-            Some(RestorePhase::Failed) => Reason::RestoreFailed,
-            _ => Reason::Restoring,
-        };
-        let fix = match reason {
-            Reason::Restoring => reason.fix(),
-            _ => "read its status, then replace it by a Restore that works, or delete it",
-        };
-        RootCause {
-            object: ObjectName::new(Kind::Restore, name).to_string(),
-            fix: fix.to_owned(),
-            ..tier.cause(reason, detail)
-        }
-    }
-
     fn restoring(&self, record: &RestoreRecord) -> RootCause {
         let (pass, observed) = (self.pass, self.pass.observed);
         let (step, failure) = match record.step {
             RestoreStep::Stopping => ("the standbys stop", None),
-            RestoreStep::Replacing => {
+            RestoreStep::Moving | RestoreStep::Replacing | RestoreStep::Returning => {
                 let job = observed.job(&pass.names().restore(&record.uid));
                 let failure = job.and_then(|job| {
                     let cause = job::blocking_cause(job, observed, self.now)?;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use orlop_contract::postgres::Schedule;
+use orlop_contract::backup::Schedule;
 use orlop_crds::{
     DatabaseTier, DatabaseTierStatus, Quantity,
     database_tier::{
@@ -309,7 +309,7 @@ fn parameter((name, value): (&String, &ParameterValue)) -> Result<(String, Strin
     }
 }
 
-fn backups(declared: &Backups) -> Result<ValidatedBackups, Invalid> {
+pub(super) fn backups(declared: &Backups) -> Result<ValidatedBackups, Invalid> {
     let drill = declared.restore_drill.as_ref();
     let schedules = [
         ("spec.backup.schedule", Some(declared.schedule())),

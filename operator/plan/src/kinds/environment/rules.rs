@@ -58,12 +58,7 @@ pub(crate) fn broken_rules(object: &Object, rules: &Rules) -> Vec<String> {
         && it.spec.external.is_none()
         && it.spec.backup.is_none()
     {
-        let remark = it
-            .spec
-            .mongodb
-            .as_ref()
-            .map_or("", |_| ", which only PostgreSQL can have");
-        broken.push(format!("{name} must have `backup`{remark}"));
+        broken.push(format!("{name} must have `backup`"));
     }
     if !rules.registries.is_empty() {
         match object.to_value() {

@@ -6,7 +6,7 @@
 
 use orlop_crds::{
     AppServiceSpec, BrokerTierSpec, DatabaseTierSpec,
-    database_tier::{MongoDb, Store},
+    database_tier::{MongoDb, Postgres, Store},
     environment::{Defaults, InheritedValue},
 };
 use serde_json::{Value, json};
@@ -148,12 +148,20 @@ impl Heir {
     }
 
     fn database(&mut self, spec: &mut DatabaseTierSpec) {
-        if let Some(mongodb) = &mut spec.mongodb {
-            self.mongodb(mongodb);
+        match (&mut spec.postgres, &mut spec.mongodb) {
+            (Some(postgres), _) => self.postgres(postgres),
+            (None, Some(mongodb)) => self.mongodb(mongodb),
+            (None, None) => return,
         }
-        let Some(postgres) = &mut spec.postgres else {
-            return;
-        };
+        let mut store = spec.backup.as_ref().and_then(|it| it.store.clone());
+        let field: Field<'_, _> = ("backup.store", &mut store, |it| &mut it.backup_store);
+        self.fixed(field, place, !self.has("backup"));
+        if store.is_some() {
+            spec.backup.get_or_insert_default().store = store;
+        }
+    }
+
+    fn postgres(&mut self, postgres: &mut Postgres) {
         self.class(
             "postgres.storageClassName",
             &mut postgres.storage_class_name,
@@ -165,12 +173,6 @@ impl Heir {
         self.growing(("postgres.standbys", &mut postgres.standbys, |it| {
             &mut it.standbys
         }));
-        let mut store = spec.backup.as_ref().and_then(|it| it.store.clone());
-        let field: Field<'_, _> = ("backup.store", &mut store, |it| &mut it.backup_store);
-        self.fixed(field, place, !self.has("backup"));
-        if store.is_some() {
-            spec.backup.get_or_insert_default().store = store;
-        }
     }
 
     /// The default is a number of standbys. It is noted as such, and rounded up to a number of members.

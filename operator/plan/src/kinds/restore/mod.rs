@@ -7,7 +7,7 @@ mod origin;
 mod validate;
 
 use jiff::Timestamp;
-use orlop_contract::postgres::{Answer, Target};
+use orlop_contract::backup::{Answer, Recovery, Target};
 use orlop_crds::{
     CommonStatus as _, Reason, Restore, RestoreStatus, RootCause,
     database_tier::RestoreStep,
@@ -15,7 +15,7 @@ use orlop_crds::{
 };
 
 use self::{origin::Origin, validate::ValidatedRestore};
-use super::database::{keys::Keys, server};
+use super::database::{agent::Agent, keys::Keys, server};
 use crate::{
     Invalid, Kind, Object, ObjectName, Observed, Readiness, Reconcile, Report, Settings, Sources,
     Writes, engine::soon, kube::diagnosis,
@@ -167,11 +167,21 @@ fn search(restore: &ValidatedRestore, observed: &Observed, now: Timestamp) -> Ne
             let result = format!("a Restore of this name has run at {at:.0}");
             Ok(status(RestorePhase::Succeeded, Some(result)))
         }
+        Some(Answer::Found(Recovery {
+            shards: Some(shards),
+            ..
+        })) if !origin.may_have_shards() => {
+            let result =
+                format!("the backup has {shards} shards, so the database needs `mongodb.shards`");
+            Ok(status(RestorePhase::Refused, Some(result)))
+        }
         Some(Answer::Found(recovery)) => Ok(RestoreStatus {
             route: Some(RestoreRoute {
                 server: server.name,
                 secret_name: origin.keys(),
                 recovery,
+                store: (server.agent == Agent::MongoDb).then(|| origin.store.clone()),
+                database: (server.agent == Agent::MongoDb).then(|| server.database.to_owned()),
             }),
             ..status(RestorePhase::Accepted, None)
         }),
@@ -179,7 +189,7 @@ fn search(restore: &ValidatedRestore, observed: &Observed, now: Timestamp) -> Ne
 }
 
 fn find_old_data(restore: &ValidatedRestore, name: &str, observed: &Observed) -> Next {
-    let database = restore.destination(observed)?.status.as_ref();
+    let database = restore.destination(observed)?.0.status.as_ref();
     let mut old_data = database.iter().flat_map(|status| &status.old_data);
     // The second is what this Restore has replaced, if it has run before.
     if old_data.any(|data| data.restore == name || data.restore == restore.identity.name) {
@@ -191,7 +201,7 @@ fn find_old_data(restore: &ValidatedRestore, name: &str, observed: &Observed) ->
 
 /// Reads the progress from the DatabaseTier.
 fn follow(restore: &ValidatedRestore, observed: &Observed) -> Next {
-    let database = restore.destination(observed)?.status.as_ref();
+    let database = restore.destination(observed)?.0.status.as_ref();
     let record = database.and_then(|status| status.restore.as_ref());
     let record = record.filter(|record| record.uid == restore.identity.uid);
     let Some(record) = record.filter(|record| record.step == RestoreStep::Ended) else {

@@ -2,7 +2,8 @@
 
 use orlop_contract::{
     HEALTH_PORT,
-    postgres::{Search, Target, restore_key},
+    backup::{Search, Target, restore_key},
+    postgres::BACKUP_PORT,
 };
 use orlop_crds::{DatabaseTier, Flow, Reason, RootCause, database_tier::Store};
 
@@ -11,7 +12,8 @@ use crate::{
     Kind, Object, Observed, PostgresSource,
     isolation::{Peer, Pods, flows::flow},
     kinds::database::{
-        Names, flows,
+        agent::Agent,
+        flows,
         keys::Keys,
         server::{Means, Server, is_same_store},
     },
@@ -22,6 +24,7 @@ pub(super) struct Origin<'a> {
     restore: &'a ValidatedRestore,
     /// The DatabaseTier whose data is replaced.
     destination: &'a DatabaseTier,
+    agent: Agent,
     /// Name of the DatabaseTier that made the backups.
     database: &'a str,
     pub(super) store: Store,
@@ -41,12 +44,15 @@ impl ValidatedRestore {
     pub(super) fn destination<'a>(
         &self,
         observed: &'a Observed,
-    ) -> Result<&'a DatabaseTier, RootCause> {
+    ) -> Result<(&'a DatabaseTier, Agent), RootCause> {
         let database = observed.database(&self.database);
         database
-            .filter(|it| it.spec.postgres.is_some())
+            .and_then(|it| Some((it, Agent::of(&it.spec)?)))
             .ok_or_else(|| {
-                let detail = format!("no database '{}' with `postgres` exists", self.database);
+                let detail = format!(
+                    "no database '{}' with `postgres` or `mongodb` exists",
+                    self.database
+                );
                 self.identity.cause(Reason::DependencyMissing, detail)
             })
     }
@@ -60,7 +66,7 @@ impl<'a> Origin<'a> {
         observed: &'a Observed,
     ) -> Result<Self, RootCause> {
         let (from, identity) = (&restore.from, &restore.identity);
-        let destination = restore.destination(observed)?;
+        let (destination, agent) = restore.destination(observed)?;
         let backup = observed.backups.first();
         let made = backup.and_then(|backup| backup.status.as_ref());
         let target = match (&restore.target, made.and_then(|it| it.label.clone())) {
@@ -82,6 +88,7 @@ impl<'a> Origin<'a> {
         let database = database.unwrap_or(&restore.database);
         let present = observed
             .database(database)
+            .filter(|it| Agent::of(&it.spec) == Some(agent))
             .and_then(|it| it.spec.backup.as_ref());
         let present = present.map(|backup| backup.store.clone().unwrap_or_default());
         let store = from
@@ -89,7 +96,8 @@ impl<'a> Origin<'a> {
             .as_ref()
             .or(made.and_then(|it| it.store.as_ref()));
         let store = store.or(present.as_ref()).cloned().ok_or_else(|| {
-            let detail = format!("no database '{database}' with `backup` exists");
+            let detail =
+                format!("no database '{database}' of the same engine with `backup` exists");
             RootCause {
                 fix: "create a Restore that names the store of the backups in `from.store`"
                     .to_owned(),
@@ -101,6 +109,7 @@ impl<'a> Origin<'a> {
         Ok(Self {
             restore,
             destination,
+            agent,
             database,
             has_own_server: names_bucket || present.is_none_or(|it| !is_same_store(&it, &store)),
             store,
@@ -110,8 +119,9 @@ impl<'a> Origin<'a> {
 
     pub(super) fn server(&self) -> Server<'_> {
         Server {
+            agent: self.agent,
             owner: &self.restore.identity,
-            name: self.either(Names::backup),
+            name: self.either(Agent::server),
             store: &self.store,
             database: self.database,
         }
@@ -119,28 +129,47 @@ impl<'a> Origin<'a> {
 
     /// The connections of the Restore's own server, and those of the Job that reads the store.
     pub(super) fn flows(&self) -> Vec<Flow> {
-        let (identity, database) = (&self.restore.identity, &self.restore.database);
-        if !self.has_own_server {
-            let server = Pods::of(Kind::DatabaseTier, self.database).part(labels::BACKUP_ROLE);
-            return vec![flows::of_restore(database, &server)];
+        let (identity, job) = (
+            &self.restore.identity,
+            &flows::restore_jobs(&self.restore.database),
+        );
+        let (server, mut all) = if self.has_own_server {
+            let server = Pods::of(Kind::Restore, &identity.name);
+            let mut all = flows::to_store(&server, &self.store, &identity.namespace);
+            all.push(flow(Peer::Operator, &server, [HEALTH_PORT]));
+            (server, all)
+        } else {
+            (
+                Pods::of(Kind::DatabaseTier, self.database).part(labels::BACKUP_ROLE),
+                Vec::new(),
+            )
+        };
+        match self.agent {
+            Agent::Postgres => all.push(flow(job, &server, [BACKUP_PORT, HEALTH_PORT])),
+            Agent::MongoDb => all.extend(flows::to_store(job, &self.store, &identity.namespace)),
         }
-        let server = &Pods::of(Kind::Restore, &identity.name);
-        let mut all = flows::to_store(server, &self.store, &identity.namespace);
-        all.push(flows::of_restore(database, server));
-        all.push(flow(Peer::Operator, server, [HEALTH_PORT]));
         all
+    }
+
+    /// Shards cannot be merged into a replica set without routers.
+    pub(super) fn may_have_shards(&self) -> bool {
+        self.destination
+            .spec
+            .mongodb
+            .as_ref()
+            .is_some_and(|it| it.shards.is_some())
     }
 
     /// Name of the Secret with which the server admits clients.
     pub(super) fn keys(&self) -> String {
-        self.either(Names::keys)
+        self.either(Agent::keys)
     }
 
-    fn either(&self, of_database: fn(Names<'a>) -> String) -> String {
+    fn either(&self, of_database: fn(Agent, &str) -> String) -> String {
         if self.has_own_server {
             self.restore.own_server()
         } else {
-            of_database(Names(self.database))
+            of_database(self.agent, self.database)
         }
     }
 
@@ -151,10 +180,15 @@ impl<'a> Origin<'a> {
         }
         let (owner, spec) = (&self.restore.identity, &self.destination.spec);
         let keys = Keys::of(owner, self.keys(), observed);
+        let images = &self.restore.images;
         // The image of the Job, because both sides of pgBackRest must have the same version.
-        let image = spec.postgres.as_ref().and_then(|it| it.image.as_ref());
+        let of_postgres = spec
+            .postgres
+            .as_ref()
+            .map(|it| it.image.as_ref().unwrap_or(&images.postgres));
         let means = Means {
-            image: image.unwrap_or(&self.restore.default_image),
+            image: of_postgres.unwrap_or(&images.mongodb_backup),
+            member_keys: None,
             pods: &spec.pods,
             resources: spec.backup.as_ref().and_then(|it| it.resources.as_ref()),
             keys: &keys,

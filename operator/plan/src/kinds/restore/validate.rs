@@ -1,13 +1,13 @@
 //! Validation of a Restore.
 
 use jiff::Timestamp;
-use orlop_contract::postgres::Target;
+use orlop_contract::backup::Target;
 use orlop_crds::{
     DeletionPolicy, Restore, RestoreSpec, RestoreStatus,
     restore::{RestoreOrigin, RestoreTarget},
 };
 
-use crate::{Invalid, Settings, kinds::tier::Tier};
+use crate::{Images, Invalid, Settings, kinds::tier::Tier};
 
 /// A validated Restore.
 #[derive(Clone, Debug)]
@@ -19,7 +19,7 @@ pub struct ValidatedRestore {
     /// A backup is the name of a Backup or a label.
     pub(super) target: Target,
     pub(super) is_confirmed: bool,
-    pub(super) default_image: String,
+    pub(super) images: Images,
     pub(super) cluster_domain: String,
     pub(super) recorded: RestoreStatus,
 }
@@ -37,7 +37,7 @@ pub(super) fn validate(object: &Restore, settings: &Settings) -> Result<Validate
         from: from.clone().unwrap_or_default(),
         target: to.as_ref().map_or(Ok(Target::Latest), target)?,
         is_confirmed: *confirmed,
-        default_image: settings.images.postgres.clone(),
+        images: settings.images.clone(),
         cluster_domain: settings.cluster_domain.clone(),
         recorded: object.status.clone().unwrap_or_default(),
     })

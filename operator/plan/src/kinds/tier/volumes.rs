@@ -165,6 +165,11 @@ impl Volumes {
         ObjectName::new(Kind::PersistentVolumeClaim, &format!("{TEMPLATE}-{pod}"))
     }
 
+    /// The opposite of [`Self::claim_of`].
+    pub(crate) fn pod_of(claim: &str) -> &str {
+        claim.split_once('-').map_or(claim, |(_, pod)| pod)
+    }
+
     /// Writes that change claims. They must be the last ones of a pass, because the API server may
     /// refuse them for ever.
     pub(crate) fn writes(&self, tier: &Tier, observed: &Observed) -> Vec<Write> {

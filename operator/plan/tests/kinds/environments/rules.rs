@@ -58,7 +58,7 @@ fn each_broken_rule_is_named_and_nothing_is_created() {
         ),
         (
             json!({"databases": [{"name": "db", "mongodb": {"members": 3}}]}),
-            "`backup`, which only PostgreSQL can have",
+            "shop-db must have `backup`",
         ),
         (
             json!({"caches": [{"name": "c", "valkey": {}}]}),

@@ -78,7 +78,10 @@ fn a_default_number_of_standbys_becomes_members_and_never_falls() {
     world.set_application(&json!({"databases": databases()}));
     world.set_environment(&json!({"defaults": {"standbys": 0}}));
     let spec = world.get(Kind::DatabaseTier, "shop-docs")["spec"].take();
-    assert_eq!(spec, json!({"mongodb": {"members": 3}}));
+    assert_eq!(
+        spec,
+        json!({"mongodb": {"members": 3}, "backup": {"store": {}}})
+    );
 }
 
 #[test]

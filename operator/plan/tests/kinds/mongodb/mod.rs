@@ -2,6 +2,7 @@
 
 mod clients;
 mod model;
+mod restores;
 mod shards;
 
 use orlop_crds::{DatabaseTier, Reason};
@@ -196,7 +197,10 @@ fn specs_that_cannot_work_are_refused_with_the_field() {
     for (spec, words) in [
         (small, "spec.mongodb.resources.limits.memory"),
         (json!({"mongodb": {"members": 2}}), "spec.mongodb.members"),
-        (json!({"mongodb": {}, "backup": {}}), "spec.backup"),
+        (
+            json!({"mongodb": {}, "backup": {"restoreDrill": {"schedule": "@daily", "query": "select true"}}}),
+            "a command of MongoDB as JSON",
+        ),
         (
             collections(
                 &json!([{"name": "a", "key": key}, {"name": "a", "database": "app", "key": key}]),
@@ -218,6 +222,7 @@ fn specs_that_cannot_work_are_refused_with_the_field() {
         ),
     ] {
         let mut simulation: Simulation<DatabaseTier> = Model::settled(1).simulation;
+        "backup:1".clone_into(&mut simulation.images.mongodb_backup);
         simulation.tier.spec = serde_json::from_value(spec).unwrap();
         assert_eq!(simulation.pass().writes, []);
         let (reason, message) = simulation.ready();

@@ -16,17 +16,17 @@ use crate::{
     tier::{Simulation, answer},
 };
 
-struct Shards {
-    simulation: Simulation<DatabaseTier>,
+pub(super) struct Shards {
+    pub(super) simulation: Simulation<DatabaseTier>,
     /// The replica sets that are initiated.
-    sets: BTreeMap<Part, PrimaryView>,
-    cluster: Cluster,
+    pub(super) sets: BTreeMap<Part, PrimaryView>,
+    pub(super) cluster: Cluster,
     has_direct_clients: bool,
 }
 
 impl Shards {
     /// A database that has run without shards.
-    fn plain() -> Self {
+    pub(super) fn plain() -> Self {
         let simulation = Model::settled(1).simulation;
         let reading = &simulation
             .observed
@@ -58,7 +58,7 @@ impl Shards {
         }
     }
 
-    fn with(shards: u8) -> Self {
+    pub(super) fn with(shards: u8) -> Self {
         let mut all = Self::plain();
         all.change(&json!({"shards": shards}));
         assert_eq!(all.simulation.ready().0, Reason::Available);
@@ -90,12 +90,13 @@ impl Shards {
 
     fn runs(&self, part: Part) -> bool {
         let pod = mongodb::pod_name("hold", part, 0);
-        self.simulation
-            .child(Kind::StatefulSet, pod.trim_end_matches("-0"))
-            .is_some()
+        let set = self
+            .simulation
+            .child(Kind::StatefulSet, pod.trim_end_matches("-0"));
+        set.is_some_and(|it| it["spec"]["replicas"] == 1)
     }
 
-    fn execute(&mut self, part: Part, command: Command) -> Option<String> {
+    pub(super) fn execute(&mut self, part: Part, command: Command) -> Option<String> {
         let cluster = &mut self.cluster;
         if cluster.work.is_running || cluster.work.failure.is_some() {
             return None;
@@ -114,6 +115,14 @@ impl Shards {
             Command::SetUser { fingerprint, .. } if part == Part::Routers => {
                 cluster.credentials = Some(fingerprint);
                 "set user".to_owned()
+            }
+            Command::SetUser { fingerprint, .. } => {
+                self.sets.get_mut(&part)?.credentials = Some(fingerprint);
+                "set user".to_owned()
+            }
+            Command::RaiseTerm { term } => {
+                self.sets.get_mut(&part)?.term = term + 1;
+                "raise term".to_owned()
             }
             Command::AddShard { shard, .. } => {
                 assert!(shard == cluster.shards && (shard == 0 || !self.has_direct_clients));
@@ -142,7 +151,7 @@ impl Shards {
         })
     }
 
-    fn poll(&mut self) {
+    pub(super) fn poll(&mut self) {
         let node = |part| match self.sets.get(&part) {
             Some(view) => Node::Configured {
                 set_id: "1".to_owned(),
@@ -168,7 +177,7 @@ impl Shards {
     }
 
     #[track_caller]
-    fn reports(&self, reason: Reason, words: &str) {
+    pub(super) fn reports(&self, reason: Reason, words: &str) {
         let ready = self.simulation.ready();
         assert!(ready.0 == reason && ready.1.contains(words), "{ready:?}");
     }
@@ -184,7 +193,7 @@ fn a_replica_set_becomes_the_first_shard_and_the_second_waits_for_its_clients() 
     all.has_direct_clients = true;
     assert_eq!(
         all.change(&orders(2, "_id")),
-        ["initiate rsconfig", "initiate rs1", "set user", "add 0"]
+        ["initiate rsconfig", "initiate rs1", "add 0", "set user"]
     );
     all.reports(Reason::Progressing, "until all clients use the routers");
     let uri = all.simulation.secret("hold-binding", "uri");

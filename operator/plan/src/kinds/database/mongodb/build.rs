@@ -4,7 +4,10 @@ use k8s_openapi::api::{
     apps::v1::StatefulSet,
     core::v1::{EmptyDirVolumeSource, Volume},
 };
-use orlop_contract::postgres::AUTHORITY;
+use orlop_contract::{
+    backup::AUTHORITY,
+    mongodb::{DATA_DIR, IDENTITY, MEMBER_KEYS_DIR},
+};
 
 use super::{
     PORT,
@@ -14,28 +17,36 @@ use super::{
 use crate::{
     Observed,
     kinds::{
-        database::keys::{IDENTITY, Keys},
+        database::keys::Keys,
         tier::{DataNodes, Mounted},
     },
 };
 
 pub(super) const PORTS: [(&str, u16); 1] = [("mongodb", PORT)];
 
-/// Mount path of the volume. The official image has its data there too.
-const DATA_PATH: &str = "/data/db";
-const KEYS_PATH: &str = "/etc/orlop/keys";
 const MEBI: u64 = 1 << 20;
 /// MongoDB's own upper limit for the default size of its log of changes.
 const OPLOG_MEBI_MAX: u64 = 50 * 1024;
 /// After SIGTERM a primary hands over, and running operations may end within this time.
 const SHUTDOWN_MILLIS: u32 = 5000;
 
-/// `config` is the fingerprint of the keys, which the programs read only at their start.
+/// Arguments of a node that a Job fills from a backup. No client can log in with a password, and MongoDB
+/// creates no collection for sessions, whose routing tables the Job replaces.
+pub(super) const CLOSED: [&str; 2] = [
+    "--setParameter=authenticationMechanisms=MONGODB-X509",
+    "--setParameter=disableLogicalSessionCacheRefresh=true",
+];
+/// A further one for members. The log may still change a document that has expired since.
+pub(super) const KEEPS_EXPIRED: &str = "--setParameter=ttlMonitorEnabled=false";
+
+/// The pods get the fingerprint of the keys, which the programs read only at their start.
 pub(super) fn stateful_sets(
     sets: &[Set<'_>],
-    (keys, config): (&Keys, &str),
+    keys: &Keys,
+    is_closed: bool,
     observed: &Observed,
 ) -> Vec<StatefulSet> {
+    let config = keys.fingerprint(&serde_json::Value::Null);
     let config_servers = sets.iter().find(|it| it.part == Part::Config);
     let node = |set: &Set<'_>, index: u8| {
         let base = set
@@ -47,12 +58,16 @@ pub(super) fn stateful_sets(
             Some(config_servers) => ("mongos", of_router(config_servers)),
             None => ("mongod", of_member(set, disk, config_servers.is_some())),
         };
+        let closed = CLOSED
+            .into_iter()
+            .chain((set.part != Part::Routers).then_some(KEEPS_EXPIRED));
+        let closed = closed.filter(|_| is_closed).map(str::to_owned);
         let node = DataNodes {
             command: Some(vec![program.to_owned()]),
-            args: Some(own.into_iter().chain(of_all()).collect()),
-            data_path: DATA_PATH,
-            mounted: vec![Mounted::secret(keys.name.clone(), KEYS_PATH)],
-            config: config.to_owned(),
+            args: Some(own.into_iter().chain(of_all()).chain(closed).collect()),
+            data_path: DATA_DIR,
+            mounted: vec![Mounted::secret(keys.name.clone(), MEMBER_KEYS_DIR)],
+            config: config.clone(),
             ..base
         };
         let mut stateful_set = node.stateful_set(&set.nodes.tier);
@@ -84,11 +99,18 @@ fn remove_claim(router: &mut StatefulSet) {
     }));
 }
 
-fn of_all() -> [String; 10] {
-    [
+fn of_all() -> impl Iterator<Item = String> {
+    let address = [
         format!("--port={PORT}"),
         "--bind_ip_all".to_owned(),
         "--ipv6".to_owned(),
+    ];
+    address.into_iter().chain(of_connections())
+}
+
+/// How a node admits clients and other nodes.
+pub(super) fn of_connections() -> [String; 7] {
+    [
         "--nounixsocket".to_owned(),
         // Otherwise each probe adds two lines to the log.
         "--quiet".to_owned(),
@@ -97,8 +119,8 @@ fn of_all() -> [String; 10] {
         // The nodes use TLS. Clients may do without, because some drivers cannot read the
         // certificate of an authority from a path in the address.
         "--tlsMode=preferTLS".to_owned(),
-        format!("--tlsCertificateKeyFile={KEYS_PATH}/{IDENTITY}"),
-        format!("--tlsCAFile={KEYS_PATH}/{AUTHORITY}"),
+        format!("--tlsCertificateKeyFile={MEMBER_KEYS_DIR}/{IDENTITY}"),
+        format!("--tlsCAFile={MEMBER_KEYS_DIR}/{AUTHORITY}"),
         "--tlsAllowConnectionsWithoutCertificates".to_owned(),
     ]
 }
@@ -111,7 +133,7 @@ fn of_member(set: &Set<'_>, disk: u64, has_shards: bool) -> Vec<String> {
     let oplog = (disk / MEBI / 10).min(OPLOG_MEBI_MAX);
     let mut arguments = vec![
         format!("--replSet={}", set.part.name()),
-        format!("--dbpath={DATA_PATH}"),
+        format!("--dbpath={DATA_DIR}"),
         format!(
             "--wiredTigerCacheSizeGB={}.{:02}",
             cache_percent / 100,

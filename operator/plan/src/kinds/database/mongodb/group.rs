@@ -22,6 +22,8 @@ pub(super) struct Goal<'a> {
     pub(super) may_initiate: bool,
     /// Fingerprint of the password of the clients. `None` if their user is at the routers.
     pub(super) credentials: Option<&'a str>,
+    /// Least number of the election of the primary.
+    pub(super) term: i64,
     /// Value of the annotation that asks for a switchover.
     pub(super) switchover: Option<&'a str>,
     /// Nodes whose pods must be replaced.
@@ -33,6 +35,7 @@ pub(super) struct Goal<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     Initiate,
+    RaiseTerm,
     SetUser,
     /// The new number of members, which differs by one from the present number.
     Resize(u8),
@@ -55,6 +58,9 @@ impl<'a> Group<'a> {
         let Some(leader) = self.leader() else {
             return (goal.may_initiate && self.are_empty(goal.nodes)).then_some(Step::Initiate);
         };
+        if leader.view.term < goal.term {
+            return Some(Step::RaiseTerm);
+        }
         if goal.credentials.is_some() && leader.view.credentials.as_deref() != goal.credentials {
             return Some(Step::SetUser);
         }

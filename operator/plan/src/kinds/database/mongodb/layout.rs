@@ -27,7 +27,7 @@ pub(super) const WORD: &str = "mongo";
 pub const SEEDS_MAX: u8 = 3;
 /// The config servers store some hundred bytes for each range of a collection.
 const CONFIG_STORAGE: &str = "4Gi";
-/// Limit of a config server and of a router.
+/// Limit of a config server, of a router, and of the containers of Jobs.
 const HELPER_MEMORY: (&str, u64) = ("2Gi", 2 << 30);
 
 static NO_MEMBERS: Members = Members::new();
@@ -72,6 +72,7 @@ pub(super) fn sets<'a>(
         let (existing, may_initiate) = (existing(&nodes, observed), may_initiate(part));
         let has_run = !may_initiate || part == Part::Shard(0) && mongodb.recorded.primary.is_some();
         let count = match group {
+            _ if mongodb.is_closed => nodes.wanted,
             Some(group) => group.nodes(nodes.wanted, existing, has_run),
             None if part == Part::Routers => nodes.wanted,
             None => existing,
@@ -87,7 +88,7 @@ pub(super) fn sets<'a>(
     // A shard stops only when the config servers have forgotten it, and no command may be adding it.
     let known = cluster.map_or(0, |it| it.shards);
     let is_certain = cluster.is_some_and(|it| !it.work.is_running);
-    let kept = if is_certain {
+    let kept = if is_certain || mongodb.is_closed {
         0
     } else {
         existing_shards(base, observed)
@@ -127,16 +128,6 @@ pub(super) fn nodes(base: &Nodes, part: Part) -> Nodes {
         name: first_name(&base.tier.name, part),
         ..base.clone()
     };
-    let helper = |request: &str| Resources {
-        requests: Some(Amounts {
-            cpu: Some(Quantity::new("50m")),
-            memory: Some(Quantity::new(request)),
-        }),
-        limits: Some(Amounts {
-            cpu: None,
-            memory: Some(Quantity::new(HELPER_MEMORY.0)),
-        }),
-    };
     match part {
         Part::Shard(_) => nodes,
         Part::Config => Nodes {
@@ -146,15 +137,29 @@ pub(super) fn nodes(base: &Nodes, part: Part) -> Nodes {
                 base.volumes.class(),
                 None,
             ),
-            resources: helper("512Mi"),
+            resources: helper_resources("512Mi"),
             memory: HELPER_MEMORY.1,
             ..nodes
         },
         Part::Routers => Nodes {
             wanted: base.wanted.min(SEEDS_MAX),
-            resources: helper("128Mi"),
+            resources: helper_resources("128Mi"),
             ..nodes
         },
+    }
+}
+
+/// Resources of a container that the spec says nothing about, with this request of memory.
+pub(super) fn helper_resources(request: &str) -> Resources {
+    Resources {
+        requests: Some(Amounts {
+            cpu: Some(Quantity::new("50m")),
+            memory: Some(Quantity::new(request)),
+        }),
+        limits: Some(Amounts {
+            cpu: None,
+            memory: Some(Quantity::new(HELPER_MEMORY.0)),
+        }),
     }
 }
 
@@ -163,6 +168,12 @@ pub(super) fn hosts(nodes: &Nodes, count: u8) -> Vec<String> {
     (0..count)
         .map(|index| format!("{}:{PORT}", nodes.host(index)))
         .collect()
+}
+
+/// Hosts at which the backup server and the Jobs look for the first replica set. They do not depend on the
+/// number of members, so that a change of it interrupts no backup.
+pub(super) fn seeds(base: &Nodes) -> Vec<String> {
+    hosts(base, SEEDS_MAX)
 }
 
 /// Number of the nodes up to the last one with a StatefulSet.

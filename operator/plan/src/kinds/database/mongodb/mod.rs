@@ -2,29 +2,31 @@
 //!
 //! Each node is a StatefulSet with one pod, in which only `mongod` or `mongos` runs. The members replace
 //! a lost primary without the operator. The operator creates the replica sets and the user of the
-//! clients, adds and removes members and shards, and restarts the pods in a safe order.
+//! clients, adds and removes members and shards, and restarts the pods in a safe order. A backup
+//! server beside the nodes makes the backups, also without the operator, which executes the Restores.
 
+mod backups;
 mod binding;
 mod build;
 pub(super) mod external;
+mod files;
 mod group;
 mod layout;
+mod plan;
 pub(crate) mod protocol;
+mod restoring;
 mod sharding;
 mod status;
 mod steps;
 mod validate;
 
-use std::collections::BTreeMap;
-
 use jiff::Timestamp;
-use k8s_openapi::api::apps::v1::StatefulSet;
-use orlop_crds::{DatabaseTierStatus, Reason};
-use serde_json::Value;
+pub use orlop_contract::mongodb::DATABASE;
 
 pub(crate) use self::binding::directory;
 pub(super) use self::{
     binding::SCHEME,
+    plan::plan,
     validate::{ValidatedMongoDb, validate},
 };
 use self::{
@@ -39,20 +41,17 @@ pub use self::{
         Role, Work,
     },
 };
-use super::keys::Keys;
+use super::{agent::Agent, backups::Backups, keys::Keys, server};
 pub use crate::kinds::tier::nodes::NODES_MAX;
 use crate::{
-    Action, Kind, Object, ObjectName, Observed, Password, Report, Writes,
-    engine::{present_reason, soon},
-    kinds::tier::{self, Credential, Credentials, Tier, nodes::Nodes, restarts},
-    kube::{diagnosis, labels},
+    Action, Kind, Object, ObjectName, Observed, Password,
+    kinds::tier::{Credential, Credentials, Tier, nodes::Nodes},
+    kube::diagnosis,
 };
 
 pub const PORT: u16 = 27017;
 /// User of the clients, in the database `admin`.
 pub const USER: &str = "app";
-/// Database in the address. Clients may use others too.
-pub const DATABASE: &str = "app";
 
 /// Key of the password of the clients, in the binding and in the Secret with all credentials.
 const PASSWORD: &str = "password";
@@ -70,21 +69,45 @@ struct Pass<'a> {
     /// `None` without a recent one.
     reading: Option<&'a Reading>,
     credentials: Credentials,
+    keys: Keys,
     observed: &'a Observed,
     now: Timestamp,
 }
 
 /// Name of the Secret with the certificate of the nodes.
-pub(super) fn keys_name(tier: &Tier) -> String {
+fn keys_name(tier: &Tier) -> String {
     tier.object_name("mongo-keys")
 }
 
 impl ValidatedMongoDb {
-    /// The claims to read. Those of the config servers keep their size.
+    /// Names of the Secrets of the nodes and of the backups.
+    pub(super) fn secrets(&self) -> Vec<String> {
+        let tier = &self.nodes.tier;
+        let own = self
+            .backup
+            .as_ref()
+            .map(|_| Agent::MongoDb.keys(&tier.name));
+        let of_store = self.backup.iter().flat_map(|it| server::secrets(&it.store));
+        [keys_name(tier)]
+            .into_iter()
+            .chain(own)
+            .chain(of_store)
+            .collect()
+    }
+
+    /// The claims to read. Those of the config servers keep their size, so only a restore needs them.
     pub(super) fn claims(&self, observed: &Observed) -> Vec<ObjectName> {
         let shards =
             (0..self.shards.unwrap_or(1)).map(|it| layout::nodes(&self.nodes, Part::Shard(it)));
-        shards.flat_map(|it| it.claims(observed)).collect()
+        let mut claims: Vec<_> = match self.claims_of_restore(observed) {
+            Some(claims) => claims
+                .iter()
+                .map(|it| ObjectName::new(Kind::PersistentVolumeClaim, it))
+                .collect(),
+            None => shards.flat_map(|it| it.claims(observed)).collect(),
+        };
+        claims.extend(self.backups(observed).and_then(Backups::claim_name));
+        claims
     }
 
     /// Host names for a new certificate, unless one is stored. One wildcard covers all future nodes.
@@ -128,85 +151,31 @@ impl ValidatedMongoDb {
     }
 }
 
-pub(super) fn plan(
-    mongodb: &ValidatedMongoDb,
-    observed: &Observed,
-    now: Timestamp,
-) -> Report<DatabaseTierStatus> {
-    let (tier, recorded) = (&mongodb.nodes.tier, Some(&mongodb.recorded));
-    let reading = observed
-        .snapshots
-        .mongodb
-        .as_ref()
-        .and_then(|it| it.recent(now));
-    let keys = Keys::with_identity(keys_name(tier), observed);
-    let config = keys.fingerprint(&Value::Null);
-    let sets = |base: &Nodes| layout::sets(mongodb, base, reading, observed);
-    let stateful_sets = |sets: &[Set<'_>]| build::stateful_sets(sets, (&keys, &config), observed);
-    let base = mongodb
-        .nodes
-        .keep_rendering(observed, |base| stateful_sets(&sets(base)));
-    let credentials = Credentials::of(tier, &CREDENTIALS, observed);
-    let pass = &Pass {
-        mongodb,
-        sets: sets(&base),
-        base,
-        reading,
-        credentials,
-        observed,
-        now,
-    };
-
-    let mut status = status::of(pass);
-    let entry = pass.set(
-        status
-            .sharding
-            .as_ref()
-            .map_or(Part::Shard(0), |_| Part::Routers),
-    );
-    let entries =
-        entry.map(|it| binding::of_own(it, pass.credentials.get(PASSWORD), keys.authority()));
-    status.endpoint = entries
-        .as_ref()
-        .and_then(|it| binding::endpoint(it.get(binding::URI)?));
-    let mut objects = vec![
-        pass.credentials.auth(tier, BTreeMap::new()).into(),
-        keys.secret(tier).into(),
-    ];
-    objects.extend(entries.map(|it| tier::binding(tier, it).into()));
-    objects.push(tier::headless(tier, None, &build::PORTS).into());
-    objects.extend(stateful_sets(&pass.sets).into_iter().map(Object::from));
-    let keep = pass.add_budgets(&mut objects);
-    let mut writes = Writes::new(objects, keep, recorded, observed);
-
-    let restarts = restarts::of(&writes, observed);
-    let steps = steps::of(pass, &restarts);
-    // With a new certificate, a restarted node could not reach the others.
-    if observed.stateful_sets().all(|set| has_config(set, &config)) {
-        restarts::delay_unless(&mut writes, |pod| pass.may_restart(pod, &steps), observed);
-    }
-    let is_restarting = restarts.is_running || !restarts.outdated.is_empty();
-    let were_ready = pass.sets.iter().all(|set| pass.were_ready(set));
-    let cluster = reading.and_then(|it| it.cluster.as_ref());
-    let todo = cluster.and_then(|it| sharding::todo(pass, it, were_ready && !is_restarting));
-    let (of_shards, command) = todo.map_or((None, None), |it| (Some(it.cause), it.command));
-    let actions = pass.actions(&steps, command);
-    // A refused write stops the commands of its pass, and an expansion may be refused for ever.
-    if actions.is_empty() {
-        writes.list.extend(pass.base.volumes.writes(tier, observed));
-    }
-    let readiness = status::readiness(pass, &steps, of_shards, is_restarting);
-    // Failed probes are not watched, and an answer becomes newer than the start of a pod without a change.
-    let is_settled =
-        were_ready && present_reason(readiness.as_ref(), recorded) == Some(Reason::Available);
-    Report {
-        actions,
-        wake_at: (!is_settled).then(|| soon(now)),
-        ..Report::new(status, readiness, writes)
-    }
-}
-
 impl<'a> Pass<'a> {
+    fn new(
+        mongodb: &'a ValidatedMongoDb,
+        reading: Option<&'a Reading>,
+        observed: &'a Observed,
+        now: Timestamp,
+    ) -> Self {
+        let tier = &mongodb.nodes.tier;
+        let keys = Keys::with_identity(keys_name(tier), observed);
+        let sets = |base: &Nodes| layout::sets(mongodb, base, reading, observed);
+        let stateful_sets =
+            |base: &Nodes| build::stateful_sets(&sets(base), &keys, mongodb.is_closed, observed);
+        let base = mongodb.nodes.keep_rendering(observed, stateful_sets);
+        Self {
+            mongodb,
+            sets: sets(&base),
+            base,
+            reading,
+            credentials: Credentials::of(tier, &CREDENTIALS, observed),
+            keys,
+            observed,
+            now,
+        }
+    }
+
     fn tier(&self) -> &Tier {
         &self.base.tier
     }
@@ -233,6 +202,38 @@ impl<'a> Pass<'a> {
                 .group
                 .and_then(Group::leader)
                 .is_some_and(|it| it.view.was_shard)
+    }
+
+    fn have_primaries(&self) -> bool {
+        let mut sets = self.sets.iter().filter(|it| it.part != Part::Routers);
+        sets.all(|set| set.group.is_some_and(|it| it.leader().is_some()))
+    }
+
+    /// Drivers remember the highest election of a replica set, and a restore replaces that set. Those that
+    /// connect to routers see no elections.
+    fn least_term(&self) -> i64 {
+        let recorded = &self.mongodb.recorded;
+        let restore = recorded
+            .restore
+            .as_ref()
+            .filter(|_| recorded.sharding.is_none());
+        restore.and_then(|it| it.term).unwrap_or_default()
+    }
+
+    /// Whether clients can log in and reach their data.
+    fn admits_clients(&self) -> bool {
+        let first = self.set(Part::Shard(0)).and_then(|it| it.group?.leader());
+        let credentials = match self.mongodb.shards {
+            None => first.map(|it| &it.view.credentials),
+            Some(_) => self
+                .reading
+                .and_then(|it| it.cluster.as_ref())
+                .map(|it| &it.credentials),
+        };
+        let is_accepted = first.is_some_and(|it| it.view.term >= self.least_term());
+        is_accepted
+            && self.have_primaries()
+            && credentials == Some(&Some(self.credentials.fingerprint()))
     }
 
     fn set_user(&self) -> Command {
@@ -296,14 +297,4 @@ impl<'a> Pass<'a> {
         };
         commands.filter_map(action).collect()
     }
-}
-
-fn has_config(set: &StatefulSet, config: &str) -> bool {
-    let annotations = set
-        .spec
-        .as_ref()
-        .and_then(|it| it.template.metadata.as_ref()?.annotations.as_ref());
-    annotations
-        .and_then(|all| all.get(labels::CONFIG))
-        .is_some_and(|it| it == config)
 }

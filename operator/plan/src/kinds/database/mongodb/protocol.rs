@@ -5,6 +5,7 @@ use std::{
     net::IpAddr,
 };
 
+use orlop_contract::mongodb::{CONFIG_SET, shard_name};
 use orlop_crds::database_tier::KeyField;
 
 use crate::{Password, ReadFailure, Source};
@@ -39,8 +40,8 @@ impl Part {
     #[must_use]
     pub fn name(self) -> String {
         match self {
-            Self::Config => "rsconfig".to_owned(),
-            Self::Shard(index) => format!("rs{index}"),
+            Self::Config => CONFIG_SET.to_owned(),
+            Self::Shard(index) => shard_name(index),
             Self::Routers => "mongos".to_owned(),
         }
     }
@@ -151,6 +152,8 @@ pub struct Primary {
     pub credentials: Option<String>,
     /// Whether the replica set has ever been added as a shard.
     pub was_shard: bool,
+    /// Keys of the Restores from which its data comes. Only the first shard has them.
+    pub restores: BTreeSet<String>,
     /// Whether it has a database of clients.
     pub has_data: bool,
 }
@@ -173,6 +176,8 @@ pub enum Command {
     Reconfigure { version: i64, hosts: Vec<String> },
     /// Hands over to a secondary that has all writes.
     StepDown { term: i64 },
+    /// Makes the number of the next election higher than this one. The primary steps down.
+    RaiseTerm { term: i64 },
     /// Creates the user of the clients, or sets its password.
     SetUser {
         password: Password,

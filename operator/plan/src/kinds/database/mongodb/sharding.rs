@@ -33,7 +33,10 @@ pub(super) fn todo(pass: &Pass<'_>, cluster: &Cluster, is_calm: bool) -> Option<
         cause: tier.cause(reason, detail),
         command,
     };
-    let mut todo = if cluster.credentials != Some(pass.credentials.fingerprint()) {
+    // Without a shard, a client would find no data, also if the first one has some.
+    let admits_clients = cluster.shards > 0 && !pass.mongodb.is_closed;
+    let mut todo = if admits_clients && cluster.credentials != Some(pass.credentials.fingerprint())
+    {
         let detail = "the user of the clients is being set".to_owned();
         todo(Reason::Starting, detail, Some(pass.set_user()))
     } else if cluster.is_draining || cluster.shards > wanted {

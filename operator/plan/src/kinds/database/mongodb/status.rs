@@ -6,7 +6,7 @@ use orlop_crds::{
 };
 
 use super::{
-    PORT, Pass,
+    PORT, Pass, backups,
     group::{Group, Step},
     layout::{self, Set},
     protocol::{Node, Part, Role},
@@ -59,7 +59,10 @@ pub(super) fn of(pass: &Pass<'_>) -> DatabaseTierStatus {
             flow(Peer::Clients, pods, [PORT]),
             flows::among(pods),
             flow(Peer::Operator, pods, [PORT]),
-        ],
+        ]
+        .into_iter()
+        .chain(backups::flows(pass.mongodb))
+        .collect(),
         ..DatabaseTierStatus::default()
     }
 }
@@ -175,7 +178,7 @@ impl View<'_> {
         if has_existed && group.are_empty(set.count) {
             return conflict(
                 "all its volumes are empty, but the other parts of the database need their data",
-                "bring back one of these volumes, or create another database from a dump",
+                "bring back one of these volumes, or create a Restore",
             );
         }
         if self.pass.lacks_routers(set) {
@@ -251,6 +254,10 @@ impl View<'_> {
         let wanted = self.set.nodes.wanted;
         let (reason, detail) = match step {
             Some(Step::SetUser) => (Reason::Starting, "the user of the clients is being set"),
+            Some(Step::RaiseTerm) => (
+                Reason::Starting,
+                "the members elect a primary that all drivers accept",
+            ),
             Some(Step::HandOver) => (Reason::Progressing, "the primary hands over to a secondary"),
             _ if leader.members < wanted => (
                 Reason::Progressing,

@@ -34,13 +34,16 @@ pub(super) fn of(pass: &Pass<'_>, restarts: &Restarts) -> Vec<Option<Step>> {
                 .filter(|_| may_stop)
                 .map(Step::Restart)
         } else {
-            let is_plain = pass.mongodb.shards.is_none() && !pass.lacks_routers(set);
+            let is_plain = pass.mongodb.shards.is_none()
+                && !pass.mongodb.is_closed
+                && !pass.lacks_routers(set);
             let switchover = pass.mongodb.switchover.as_deref();
             let goal = Goal {
                 members: set.nodes.wanted,
                 nodes: set.count,
                 may_initiate: set.may_initiate,
                 credentials: is_plain.then_some(&fingerprint),
+                term: pass.least_term(),
                 switchover: switchover.filter(|_| set.part == Part::Shard(0)),
                 outdated: &outdated,
                 is_calm,
@@ -59,6 +62,9 @@ pub(super) fn command(pass: &Pass<'_>, set: &Set<'_>, step: Step) -> Option<(u8,
     let command = match step {
         Step::Initiate => Command::Initiate {
             hosts: layout::hosts(&set.nodes, set.nodes.wanted),
+        },
+        Step::RaiseTerm => Command::RaiseTerm {
+            term: pass.least_term(),
         },
         Step::SetUser => pass.set_user(),
         Step::Resize(members) => Command::Reconfigure {

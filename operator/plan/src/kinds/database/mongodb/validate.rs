@@ -2,13 +2,15 @@
 
 use orlop_crds::{
     DatabaseTier, DatabaseTierStatus,
-    database_tier::{KeyField, MongoDb, Primary, ShardedCollection},
+    database_tier::{Backups, KeyField, MongoDb, Primary, ShardedCollection},
 };
+use serde_json::Map;
 
 use super::{DATABASE, layout::WORD};
 use crate::{
     Invalid, Settings,
     engine::validation::bounded,
+    kinds::database::validate::{self, ValidatedBackups},
     kinds::tier::{
         Storage, Tier,
         nodes::{NodeSettings, Nodes, Recorded},
@@ -29,6 +31,11 @@ pub(in crate::kinds::database) struct ValidatedMongoDb {
     pub(super) collections: Vec<(String, Vec<KeyField>)>,
     /// Value of the annotation that asks for a switchover.
     pub(super) switchover: Option<String>,
+    pub(super) backup: Option<ValidatedBackups>,
+    /// Image of the backup server, and of the Jobs of restores and drills.
+    pub(super) agent_image: String,
+    /// Whether its nodes admit no clients, because a Job fills them from a backup.
+    pub(super) is_closed: bool,
     pub(super) generation: Option<i64>,
     pub(super) recorded: DatabaseTierStatus,
 }
@@ -48,11 +55,6 @@ pub(in crate::kinds::database) fn validate(
         storage_class_name,
         resources,
     } = declared;
-    if object.spec.backup.is_some() {
-        let message =
-            "must not be set with `mongodb`, because Orlop makes backups only of PostgreSQL";
-        return Err(Invalid::new("spec.backup", message));
-    }
     let node_settings = NodeSettings {
         field: "spec.mongodb",
         word: WORD,
@@ -94,9 +96,35 @@ pub(in crate::kinds::database) fn validate(
         shards: shards.transpose()?,
         collections: sharded(collections)?,
         switchover: switchover.cloned(),
+        backup: object
+            .spec
+            .backup
+            .as_ref()
+            .map(|it| backups(it, settings))
+            .transpose()?,
+        agent_image: settings.images.mongodb_backup.clone(),
+        is_closed: false,
         generation: object.metadata.generation,
         recorded,
     })
+}
+
+fn backups(declared: &Backups, settings: &Settings) -> Result<ValidatedBackups, Invalid> {
+    if settings.images.mongodb_backup.is_empty() {
+        let message = "must not be set: the operator was installed without `images.mongodbBackup`";
+        return Err(Invalid::new("spec.backup", message));
+    }
+    let query = declared
+        .restore_drill
+        .as_ref()
+        .and_then(|it| it.query.as_ref());
+    let is_command =
+        |text: &String| serde_json::from_str::<Map<_, _>>(text).is_ok_and(|it| !it.is_empty());
+    if !query.is_none_or(is_command) {
+        let message = r#"must be a command of MongoDB as JSON, such as {"count": "orders"}"#;
+        return Err(Invalid::new("spec.backup.restoreDrill.query", message));
+    }
+    validate::backups(declared)
 }
 
 fn sharded(declared: &[ShardedCollection]) -> Result<Vec<(String, Vec<KeyField>)>, Invalid> {

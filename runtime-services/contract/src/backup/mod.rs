@@ -1,13 +1,28 @@
-//! Configuration and state of the backup server, and the search for the way to a point in time.
+//! Interface of a backup server, the same for PostgreSQL and MongoDB: its configuration, its state, and
+//! the search for the way to a point in time.
+
+mod schedule;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+pub use self::schedule::Schedule;
+
+/// `GET`: the [`StoreStatus`], or on a node of PostgreSQL the status of that node.
+pub const STATUS_PATH: &str = "/status";
 /// `POST` with an identifier as JSON: makes one backup for it.
 pub const BACKUP_PATH: &str = "/backup";
 /// `POST` with a [`Search`]: answers with its [`Answer`].
 pub const SEARCH_PATH: &str = "/search";
 
+// The mount paths are named after PostgreSQL, the first engine. A change would restart its nodes.
+
+/// Mount path of the Secret with which the pods of one database recognise each other.
+pub const KEYS_DIR: &str = "/etc/orlop/postgres/keys";
+/// Key of the certificate of an authority, in that Secret and in the one of an S3 store.
+pub const AUTHORITY: &str = "ca.crt";
+/// Every request to an agent that is not a `GET` needs it as bearer token.
+pub const AGENT_PASSWORD: &str = "agent-password";
 /// Mount path of the volume with the backups.
 pub const STORE_DIR: &str = "/var/lib/pgbackrest";
 /// Mount path of the Secret with the keys of an S3 store, and optionally its authority.
@@ -45,8 +60,12 @@ pub struct Bucket {
 pub struct Protected {
     /// `<namespace>/<name>` of the DatabaseTier.
     pub database: String,
-    /// Host of the Service of the primary.
+    /// For PostgreSQL: host of the Service of the primary.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub primary_host: String,
+    /// For MongoDB: hosts and ports of members of the first replica set. One of them must answer.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub members: Vec<String>,
     pub schedule: String,
     pub keep_days: u32,
 }
@@ -64,11 +83,16 @@ pub struct StoreStatus {
     pub until: Option<Timestamp>,
     /// Why the last attempt at a backup failed.
     pub failure: Option<String>,
+    /// Why the changes of a MongoDB have not reached the store for some time. The nodes of a PostgreSQL
+    /// report that themselves.
+    pub archive_failure: Option<String>,
+    /// Whether no backup of a MongoDB is known to lead to its present state, as after a restore.
+    pub awaits_backup: bool,
     /// Requested backups that wait or run.
     pub requested: Vec<String>,
     /// The last requested backups that failed, with the causes.
     pub failed: Vec<(String, String)>,
-    pub space: super::Space,
+    pub space: Space,
 }
 
 impl StoreStatus {
@@ -102,7 +126,7 @@ impl StoreProblem {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct BackupInfo {
-    /// pgBackRest's name of the backup: `20261228-030000F`.
+    /// Name of the backup in its store. It starts with the date: `20261228-030000F`.
     pub label: String,
     /// The first whole second that the backup can reach.
     pub ended_at: Timestamp,
@@ -152,12 +176,12 @@ pub enum Answer {
 }
 
 /// The way to a target.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Recovery {
     /// Label of the backup from which the log is replayed.
     pub backup: String,
-    /// Timeline of PostgreSQL along which it is replayed.
+    /// Timeline of PostgreSQL along which it is replayed. 0 for MongoDB.
     pub timeline: u32,
     /// Time at which the replay stops.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -168,31 +192,35 @@ pub struct Recovery {
     pub position: Option<String>,
     /// Highest timeline in the store. The restored data gets a higher one.
     pub last_timeline: u32,
+    /// Number of the shards in the backup of a MongoDB. Absent for one without shards.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shards: Option<u8>,
 }
 
-/// Configuration of the Job that replaces the data of a node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct RestoreConfig {
-    /// Name of the Restore.
-    pub name: String,
-    /// Its [key](restore_key).
-    pub key: String,
-    pub origin: Origin,
+/// How full a volume is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Space {
+    #[default]
+    Enough,
+    NearlyFull,
+    /// PostgreSQL cannot create the next file of its log.
+    Full,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Origin {
-    /// The backup server at this host.
-    Store(String, Recovery),
-    /// The data that the Restore with this name has replaced.
-    OldData(String),
-}
+impl Space {
+    /// Share of used space from which a volume is nearly full.
+    pub const NEARLY_FULL_PERCENT: u64 = 85;
+    /// One file of the log, and a margin.
+    const FULL_BYTES: u64 = 17 << 20;
 
-/// Configuration of the Job that tests the backups.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct DrillConfig {
-    pub backup_host: String,
-    pub query: String,
+    #[must_use]
+    pub const fn of(size: u64, free: u64) -> Self {
+        if free < Self::FULL_BYTES {
+            Self::Full
+        } else if free < size / 100 * (100 - Self::NEARLY_FULL_PERCENT) {
+            Self::NearlyFull
+        } else {
+            Self::Enough
+        }
+    }
 }

@@ -1,0 +1,72 @@
+//! What a database records about the Restores that it executes.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Progress of a restore.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RestoreRecord {
+    /// Name of the Restore.
+    pub name: String,
+    /// UID of the Restore.
+    pub uid: String,
+    /// `Stopping`: the nodes stop. `Moving`: Jobs set the data of a MongoDB aside. `Replacing`: a Job
+    /// restores the data. `Returning`: after a failure, the data of a MongoDB comes back. `Starting`:
+    /// the database starts again. `Ended`: it serves clients.
+    pub step: RestoreStep,
+    /// Number of the node of a PostgreSQL whose data is replaced.
+    pub node: u8,
+    /// Claims of the members of a MongoDB that had a volume when they stopped.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub volumes: Vec<String>,
+    /// Number of the shards in the backup of a MongoDB.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shards: Option<u8>,
+    /// The old data of a MongoDB that comes back, by its `uid`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub brings_back: Option<String>,
+    /// Least number of the elections of a MongoDB after the restore. Drivers ignore a primary with a
+    /// lower number than one that they have seen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub term: Option<i64>,
+    /// What the Job has restored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub result: Option<String>,
+    /// Why the restore has failed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failure: Option<String>,
+}
+
+/// Step of a restore.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub enum RestoreStep {
+    Stopping,
+    Moving,
+    Replacing,
+    Returning,
+    Starting,
+    Ended,
+}
+
+/// Data that a restore has replaced.
+#[derive(
+    Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "camelCase")]
+pub struct OldData {
+    /// Name of the Restore.
+    pub restore: String,
+    /// Number of the node of a PostgreSQL whose volume has the data.
+    pub node: u8,
+    /// Claims of the members of a MongoDB that have the data.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub volumes: Vec<String>,
+    /// UID of the Restore, which names the directory on these volumes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uid: Option<String>,
+    /// Whether Jobs are deleting it from these volumes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub discarding: bool,
+}

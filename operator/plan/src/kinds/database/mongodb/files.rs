@@ -1,0 +1,134 @@
+//! The Jobs that move or delete the files on the volumes of members, one Job for each volume.
+
+use jiff::Timestamp;
+use k8s_openapi::api::{batch::v1::Job, core::v1::PersistentVolumeClaim};
+use orlop_contract::mongodb::{DATA_DIR, VolumeTask};
+use orlop_crds::{Reason, RootCause};
+use serde_json::json;
+
+use super::{NODES_MAX, ValidatedMongoDb, layout, protocol::Part};
+use crate::{
+    Kind, Object, ObjectName, Observed,
+    kinds::{
+        database::{
+            agent::{self, Agent, LABEL_CHARS_MAX},
+            restores::{self, ATTEMPTS, ROLE},
+        },
+        tier::{Volumes, names},
+    },
+    kube::{diagnosis::Cause, labels},
+    program::job,
+};
+
+/// Tasks for some volumes, each with the name of its claim.
+pub(super) struct Tasks<'a> {
+    pub(super) mongodb: &'a ValidatedMongoDb,
+    pub(super) list: Vec<(String, VolumeTask)>,
+    /// UID of the Restore. It distinguishes these Jobs from equal ones of another Restore.
+    pub(super) uid: &'a str,
+    pub(super) observed: &'a Observed,
+}
+
+/// Names of the claims that a database with this number of shards can have.
+pub(super) fn claims(mongodb: &ValidatedMongoDb, shards: Option<u8>) -> Vec<String> {
+    let parts = layout::parts(shards)
+        .into_iter()
+        .filter(|it| *it != Part::Routers);
+    let pods = parts.flat_map(|part| {
+        (0..NODES_MAX).map(move |it| layout::pod_name(&mongodb.nodes.tier.name, part, it))
+    });
+    pods.map(|pod| Volumes::claim_of(&pod).name).collect()
+}
+
+/// Whether a Job can mount the claim. So a user can give up a lost volume by deleting its claim.
+pub(super) fn is_usable(claim: &str, observed: &Observed) -> bool {
+    let is_bound = |it: &PersistentVolumeClaim| {
+        it.status.as_ref().and_then(|it| it.phase.as_deref()) == Some("Bound")
+    };
+    observed
+        .claim(claim)
+        .is_some_and(|it| is_bound(it) && it.metadata.deletion_timestamp.is_none())
+}
+
+impl Tasks<'_> {
+    pub(super) fn are_done(&self) -> bool {
+        let result = |name: ObjectName| job::result(self.observed.job(&name.name)?, self.observed);
+        self.names().all(|name| result(name) == Some(Ok(())))
+    }
+
+    /// The Jobs that must stay.
+    pub(super) fn names(&self) -> impl Iterator<Item = ObjectName> {
+        self.list
+            .iter()
+            .map(|it| ObjectName::new(Kind::Job, &self.name(it)))
+    }
+
+    /// The Jobs that do not exist yet. A Job cannot be changed.
+    pub(super) fn missing(&self) -> impl Iterator<Item = Object> {
+        let missing = self
+            .list
+            .iter()
+            .filter(|it| self.observed.job(&self.name(it)).is_none());
+        missing.map(|it| self.job(it).into())
+    }
+
+    /// Why one of the Jobs has failed or cannot start.
+    pub(super) fn cause(&self, now: Timestamp) -> Option<RootCause> {
+        let mut jobs = self
+            .names()
+            .filter_map(|name| self.observed.job(&name.name));
+        let component = &self.mongodb.nodes.tier.component;
+        jobs.find_map(|job| match restores::outcome(job, self.observed) {
+            None => blocked(job, component, self.observed, now),
+            Some(Ok(_)) => None,
+            Some(Err(failure)) => {
+                let message = format!("the files on a volume cannot be moved: {failure}");
+                Some(RootCause {
+                    fix: "correct the cause and delete the Job, which then runs again".to_owned(),
+                    ..Cause {
+                        reason: Reason::RestoreFailed,
+                        message,
+                    }
+                    .at(component, &job::name(job))
+                })
+            }
+        })
+    }
+
+    fn name(&self, task: &(String, VolumeTask)) -> String {
+        let hash = names::hash(&json!([self.uid, task]).to_string());
+        names::at_most(
+            &self.mongodb.nodes.tier.name,
+            LABEL_CHARS_MAX,
+            &format!("mongo-files-{hash}"),
+        )
+    }
+
+    fn job(&self, entry @ (claim, task): &(String, VolumeTask)) -> Job {
+        let (nodes, resources) = (&self.mongodb.nodes, layout::helper_resources("16Mi"));
+        let mut pod = agent::base(&self.mongodb.agent_image, &nodes.pods, Some(&resources));
+        pod.data_path = DATA_DIR;
+        if matches!(task, VolumeTask::Discard(_)) {
+            pod.affinity = Some(agent::beside((labels::POD_NAME, Volumes::pod_of(claim))));
+        }
+        let pod = Agent::MongoDb.run(pod, "volume", &json!(task));
+        let mut template = pod.pod(&nodes.tier, agent::volume(Some(claim.clone())));
+        agent::add_label(&mut template, labels::ROLE, ROLE);
+        Job {
+            metadata: nodes.tier.metadata(self.name(entry)),
+            spec: Some(job::unlimited(template, ATTEMPTS)),
+            status: None,
+        }
+    }
+}
+
+/// Why the pod of a Job cannot start without help.
+pub(super) fn blocked(
+    job: &Job,
+    component: &str,
+    observed: &Observed,
+    now: Timestamp,
+) -> Option<RootCause> {
+    let cause = job::blocking_cause(job, observed, now).filter(|it| !it.reason.is_transient());
+    cause.map(|it| it.at(component, &job::name(job)))
+}

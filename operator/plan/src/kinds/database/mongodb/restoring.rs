@@ -1,0 +1,441 @@
+//! How a MongoDB executes a Restore that has been accepted.
+//!
+//! The status records each step before a pass acts on it:
+//!
+//! 1. `Stopping`: all nodes stop.
+//! 2. `Moving`: a Job sets the data on each volume aside. If old data comes back, step 4 follows.
+//! 3. `Replacing`: an empty database with the shards of the backup starts. It admits no clients, and a Job
+//!    fills it. After a failure, the step `Returning` stops it and brings the data back.
+//! 4. `Starting`: all nodes restart at once, and admit clients. Shards that the spec has more or fewer than
+//!    the backup are then added or removed as usual.
+
+use k8s_openapi::api::{apps::v1::StatefulSet, batch::v1::Job, core::v1::Pod};
+use orlop_contract::mongodb::{RestoreConfig, VolumeTask};
+use orlop_crds::{
+    Reason, Restore, RootCause,
+    database_tier::{OldData, RestoreRecord, RestoreStep},
+};
+use serde_json::json;
+
+use super::{
+    Pass, ValidatedMongoDb, backups,
+    files::{self, Tasks},
+    layout,
+    protocol::Part,
+};
+use crate::{
+    Kind, Object, ObjectName, Observed,
+    kinds::{
+        database::{
+            agent::{self, Agent, LABEL_CHARS_MAX},
+            restores::{self, ATTEMPTS, ROLE},
+            server::Server,
+        },
+        tier::{Volumes, names, restarts},
+    },
+    kube::{diagnosis, labels, metadata},
+    program::job,
+};
+
+/// What the recorded step allows.
+#[derive(Clone, Copy)]
+pub(super) enum Stage<'a> {
+    Serving,
+    /// A new database waits for its Restore, so that no client sees it empty.
+    Held(&'a Restore),
+    Restoring(&'a RestoreRecord),
+}
+
+impl<'a> Stage<'a> {
+    pub(super) fn of(mongodb: &'a ValidatedMongoDb, observed: &'a Observed) -> Self {
+        if let Some(record) = mongodb
+            .recorded
+            .restore
+            .as_ref()
+            .filter(|it| it.step != RestoreStep::Ended)
+        {
+            return Self::Restoring(record);
+        }
+        let is_new =
+            mongodb.recorded.primary.is_none() && !nodes(observed).any(diagnosis::is_ready);
+        restores::awaited(observed)
+            .filter(|_| is_new)
+            .map_or(Self::Serving, Self::Held)
+    }
+
+    pub(super) const fn step(self) -> Option<RestoreStep> {
+        match self {
+            Self::Restoring(record) => Some(record.step),
+            Self::Serving | Self::Held(_) => None,
+        }
+    }
+
+    /// Whether the nodes run as the spec declares them.
+    pub(super) fn is_open(self) -> bool {
+        matches!(self, Self::Serving) || self.step() == Some(RestoreStep::Starting)
+    }
+}
+
+impl ValidatedMongoDb {
+    /// The database that a Job fills in the step `Replacing`. `None` in every other step.
+    pub(super) fn closed(&self, stage: Stage<'_>) -> Option<Self> {
+        let Stage::Restoring(
+            record @ RestoreRecord {
+                step: RestoreStep::Replacing,
+                ..
+            },
+        ) = stage
+        else {
+            return None;
+        };
+        let mut closed = Self {
+            shards: record.shards,
+            collections: Vec::new(),
+            switchover: None,
+            is_closed: true,
+            ..self.clone()
+        };
+        // Its second shard need not wait for clients to leave the first one.
+        closed.recorded.sharding.get_or_insert_default();
+        Some(closed)
+    }
+
+    /// The claims that the step of a restore needs to know. `None` if it needs none.
+    pub(super) fn claims_of_restore(&self, observed: &Observed) -> Option<Vec<String>> {
+        let record = self.recorded.restore.as_ref()?;
+        let mut claims = match record.step {
+            RestoreStep::Stopping => {
+                let existing = self
+                    .shards
+                    .map(|_| layout::existing_shards(&self.nodes, observed));
+                let mut claims = files::claims(self, self.shards.max(record.shards).max(existing));
+                claims.extend(
+                    self.brought_back(record)
+                        .iter()
+                        .flat_map(|it| it.volumes.clone()),
+                );
+                claims
+            }
+            RestoreStep::Moving => record.volumes.clone(),
+            RestoreStep::Returning => {
+                [files::claims(self, record.shards), record.volumes.clone()].concat()
+            }
+            RestoreStep::Replacing | RestoreStep::Starting | RestoreStep::Ended => return None,
+        };
+        claims.sort();
+        claims.dedup();
+        Some(claims)
+    }
+
+    fn brought_back(&self, record: &RestoreRecord) -> Option<&OldData> {
+        let uid = record.brings_back.as_ref()?;
+        self.recorded
+            .old_data
+            .iter()
+            .find(|it| it.uid.as_ref() == Some(uid))
+    }
+}
+
+/// What restores add to one pass.
+#[derive(Default)]
+pub(super) struct Progress {
+    /// The record and the old data after this pass.
+    pub(super) record: Option<RestoreRecord>,
+    pub(super) old_data: Vec<OldData>,
+    /// Jobs to create, and Jobs that must stay.
+    pub(super) objects: Vec<Object>,
+    pub(super) keep: Vec<ObjectName>,
+    /// Why a Job has failed or cannot start.
+    pub(super) cause: Option<RootCause>,
+}
+
+/// `is_settled`: whether all nodes run with their newest template, and have answered since.
+pub(super) fn advance(pass: &Pass<'_>, stage: Stage<'_>, is_settled: bool) -> Progress {
+    let recorded = &pass.mongodb.recorded;
+    let mut progress = Progress {
+        old_data: recorded.old_data.clone(),
+        ..Progress::default()
+    };
+    let record = if let Stage::Restoring(record) = stage {
+        Some(progress.step(pass, record, is_settled))
+    } else {
+        progress.discard(pass);
+        begin(pass, &progress.old_data).or_else(|| recorded.restore.clone())
+    };
+    // The log of a failed Job stays as long as its Restore.
+    let failed = record
+        .iter()
+        .filter(|it| it.failure.is_some() && restores::find(it, pass.observed).is_some());
+    progress.keep.extend(failed.map(|it| job_name(pass, it)));
+    Progress { record, ..progress }
+}
+
+/// Why the database serves no clients. `None` if no restore is the reason.
+pub(super) fn cause(pass: &Pass<'_>, stage: Stage<'_>) -> Option<RootCause> {
+    let record = match stage {
+        Stage::Serving => return None,
+        Stage::Held(restore) => return Some(restores::held(pass.tier(), restore)),
+        Stage::Restoring(record) => record,
+    };
+    let step = match record.step {
+        RestoreStep::Stopping => "the nodes stop",
+        RestoreStep::Moving => "the present data is set aside",
+        RestoreStep::Replacing => "the backup is loaded",
+        RestoreStep::Returning => "it has failed, and the earlier data comes back",
+        RestoreStep::Starting | RestoreStep::Ended => "the nodes start",
+    };
+    let detail = format!("the Restore '{}' runs: {step}", record.name);
+    Some(pass.tier().cause(Reason::Restoring, detail))
+}
+
+/// The first record of the oldest accepted Restore.
+fn begin(pass: &Pass<'_>, old_data: &[OldData]) -> Option<RestoreRecord> {
+    let (restore, mut record) =
+        restores::next(pass.mongodb.recorded.restore.as_ref(), pass.observed)?;
+    let old_data = |name: &String| old_data.iter().find(|it| it.restore == *name);
+    // The data itself knows the restores from which it comes.
+    let mut has_run = old_data(&record.name).is_some();
+    if nodes(pass.observed).any(diagnosis::is_ready) {
+        let first = pass.set(Part::Shard(0))?.group?.leader();
+        has_run |= first.is_some_and(|it| {
+            it.view
+                .restores
+                .contains(&restores::key(pass.tier(), &record.name))
+        });
+    }
+    let route = restore.status.as_ref().and_then(|it| it.route.as_ref());
+    record.shards = route.and_then(|it| it.recovery.shards);
+    let earlier =
+        restores::old_data_of(restore).map(|name| old_data(name).filter(|it| !it.discarding));
+    record.brings_back = earlier.flatten().and_then(|it| it.uid.clone());
+    if has_run {
+        (record.step, record.result) = (RestoreStep::Ended, Some(restores::HAS_RUN.to_owned()));
+    } else if earlier.is_some() && record.brings_back.is_none() {
+        (record.step, record.failure) = (
+            RestoreStep::Ended,
+            Some("the old data is deleted".to_owned()),
+        );
+    }
+    Some(record)
+}
+
+impl Progress {
+    /// Does the work of the recorded step, and returns the next record.
+    fn step(&mut self, pass: &Pass<'_>, record: &RestoreRecord, is_settled: bool) -> RestoreRecord {
+        let (observed, mut next) = (pass.observed, record.clone());
+        let restore = restores::find(record, observed);
+        let have_stopped =
+            nodes(observed).next().is_none() && observed.stateful_sets().all(is_stopped);
+        // A new database stays stopped after a failure, so that no client sees it empty.
+        let after_failure = pass
+            .mongodb
+            .recorded
+            .primary
+            .as_ref()
+            .map_or(RestoreStep::Ended, |_| RestoreStep::Starting);
+        let mut fail =
+            |step, failure: &str| (next.step, next.failure) = (step, Some(failure.to_owned()));
+        match record.step {
+            RestoreStep::Stopping if restore.is_none() => fail(after_failure, restores::DELETED),
+            RestoreStep::Stopping if have_stopped => {
+                let mut volumes = pass.mongodb.claims_of_restore(observed).unwrap_or_default();
+                volumes.retain(|it| files::is_usable(it, observed));
+                let mut needed = pass
+                    .mongodb
+                    .brought_back(record)
+                    .into_iter()
+                    .flat_map(|it| &it.volumes);
+                if let Some(claim) = needed.find(|it| !volumes.contains(it)) {
+                    fail(
+                        after_failure,
+                        &format!("the claim {claim} with a part of the old data no longer exists"),
+                    );
+                } else {
+                    (next.step, next.volumes) = (RestoreStep::Moving, volumes);
+                }
+            }
+            RestoreStep::Moving | RestoreStep::Returning
+                if have_stopped && self.run(pass, &tasks(pass, record)) =>
+            {
+                next.step = match (record.step, &record.brings_back) {
+                    (RestoreStep::Returning, _) => after_failure,
+                    (_, Some(_)) => RestoreStep::Starting,
+                    (_, None) => RestoreStep::Replacing,
+                };
+            }
+            RestoreStep::Replacing => match self.fill(pass, record, is_settled) {
+                Some(Ok(result)) => (next.step, next.result) = (RestoreStep::Starting, result),
+                Some(Err(failure)) => fail(RestoreStep::Returning, &failure),
+                None if restore.is_none() => fail(RestoreStep::Returning, restores::DELETED),
+                None => (),
+            },
+            // Data that does not start must not keep the next Restore from replacing it.
+            RestoreStep::Starting
+                if is_settled && pass.admits_clients()
+                    || restore.is_none()
+                    || restores::accepted(observed).len() > 1 =>
+            {
+                next.step = RestoreStep::Ended;
+            }
+            _ => (),
+        }
+        let starts = next.step == RestoreStep::Starting && record.step != next.step;
+        if starts {
+            // Elections are rarer than seconds, so this is more than any earlier data has reached.
+            next.term = Some(pass.now.as_second());
+        }
+        if starts && next.failure.is_none() {
+            self.old_data.retain(|it| it.uid != record.brings_back);
+            self.old_data
+                .extend((!record.volumes.is_empty()).then(|| OldData {
+                    restore: record.name.clone(),
+                    volumes: record.volumes.clone(),
+                    uid: Some(record.uid.clone()),
+                    ..OldData::default()
+                }));
+        }
+        next
+    }
+
+    /// Starts the Job when the empty database is complete, and returns its outcome.
+    fn fill(
+        &mut self,
+        pass: &Pass<'_>,
+        record: &RestoreRecord,
+        is_settled: bool,
+    ) -> Option<Result<Option<String>, String>> {
+        let name = job_name(pass, record);
+        let Some(job) = pass.observed.job(&name.name) else {
+            let shards = pass
+                .reading
+                .and_then(|it| it.cluster.as_ref())
+                .map(|it| it.shards);
+            let is_due = is_settled && pass.have_primaries() && shards == record.shards;
+            self.objects.extend(
+                job(pass, record, name.name)
+                    .filter(|_| is_due)
+                    .map(Object::from),
+            );
+            return None;
+        };
+        self.keep.push(name);
+        self.cause = files::blocked(job, &pass.tier().component, pass.observed, pass.now);
+        restores::outcome(job, pass.observed)
+    }
+
+    /// Deletes the old data of confirmed Restores. Removed members keep theirs, because no pod has their volumes.
+    fn discard(&mut self, pass: &Pass<'_>) {
+        let observed = pass.observed;
+        let has_member = |claim: &&String| {
+            observed
+                .stateful_sets()
+                .any(|it| restarts::pod_name(it) == Volumes::pod_of(claim))
+        };
+        for mut data in std::mem::take(&mut self.old_data) {
+            let uid = data.uid.clone().unwrap_or_default();
+            let list = data
+                .volumes
+                .iter()
+                .filter(has_member)
+                .map(|it| (it.clone(), VolumeTask::Discard(uid.clone())));
+            let tasks = Tasks {
+                mongodb: pass.mongodb,
+                list: list.collect(),
+                uid: &uid,
+                observed,
+            };
+            if !(data.discarding && self.run(pass, &tasks)) {
+                data.discarding |= restores::is_confirmed(&data.restore, observed);
+                self.old_data.push(data);
+            }
+        }
+    }
+
+    /// Returns whether all tasks are done.
+    fn run(&mut self, pass: &Pass<'_>, tasks: &Tasks<'_>) -> bool {
+        self.objects.extend(tasks.missing());
+        self.keep.extend(tasks.names());
+        self.cause = self.cause.take().or_else(|| tasks.cause(pass.now));
+        tasks.are_done()
+    }
+}
+
+/// The tasks of the step `Moving` or `Returning`.
+fn tasks<'a>(pass: &'a Pass<'_>, record: &'a RestoreRecord) -> Tasks<'a> {
+    let task = |claim: String| {
+        let task = match (record.step, record.volumes.contains(&claim)) {
+            (RestoreStep::Returning, true) => VolumeTask::Return(record.uid.clone()),
+            (RestoreStep::Returning, false) => VolumeTask::Clear,
+            _ => VolumeTask::SetAside {
+                restore: record.uid.clone(),
+                bring_back: record.brings_back.clone(),
+            },
+        };
+        (claim, task)
+    };
+    let claims = pass
+        .mongodb
+        .claims_of_restore(pass.observed)
+        .into_iter()
+        .flatten();
+    Tasks {
+        mongodb: pass.mongodb,
+        list: claims
+            .filter(|it| files::is_usable(it, pass.observed))
+            .map(task)
+            .collect(),
+        uid: &record.uid,
+        observed: pass.observed,
+    }
+}
+
+/// The Job that fills the database. `None` without its Restore.
+fn job(pass: &Pass<'_>, record: &RestoreRecord, name: String) -> Option<Job> {
+    let route = restores::find(record, pass.observed)?
+        .status
+        .as_ref()?
+        .route
+        .as_ref()?;
+    let server = Server {
+        agent: Agent::MongoDb,
+        owner: pass.tier(),
+        name: route.server.clone(),
+        store: route.store.as_ref()?,
+        database: route.database.as_ref()?,
+    };
+    let config = RestoreConfig {
+        store: server.config(None),
+        members: layout::seeds(&pass.base),
+        key: restores::key(pass.tier(), &record.name),
+        recovery: route.recovery.clone(),
+    };
+    let mut template = backups::reader_pod(pass.mongodb, &server, "restore", &json!(config));
+    agent::add_label(&mut template, labels::ROLE, ROLE);
+    Some(Job {
+        metadata: pass.tier().metadata(name),
+        spec: Some(job::unlimited(template, ATTEMPTS)),
+        status: None,
+    })
+}
+
+fn job_name(pass: &Pass<'_>, record: &RestoreRecord) -> ObjectName {
+    let suffix = format!("mongo-restore-{}", names::hash(&record.uid));
+    ObjectName::new(
+        Kind::Job,
+        &names::at_most(&pass.tier().name, LABEL_CHARS_MAX, &suffix),
+    )
+}
+
+/// The pods of members and routers.
+fn nodes(observed: &Observed) -> impl Iterator<Item = &Pod> {
+    observed
+        .pods
+        .iter()
+        .filter(|it| metadata::label(&it.metadata, labels::NODE_INDEX).is_some())
+}
+
+/// Whether its controller knows that it must create no pod.
+fn is_stopped(set: &StatefulSet) -> bool {
+    let seen = set.status.as_ref().and_then(|it| it.observed_generation);
+    set.spec.as_ref().and_then(|it| it.replicas) == Some(0) && seen >= set.metadata.generation
+}

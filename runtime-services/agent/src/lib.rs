@@ -1,0 +1,8 @@
+//! What the agents of PostgreSQL and MongoDB share. Each of them is a backup server, and runs the Jobs of
+//! restores and drills.
+
+pub mod files;
+pub mod http;
+pub mod job;
+pub mod metrics;
+pub mod server;

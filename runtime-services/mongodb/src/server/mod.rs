@@ -1,0 +1,368 @@
+//! The backup server of a MongoDB: archives the log, makes backups, and answers what they reach.
+
+mod archive;
+mod dump;
+mod search;
+
+use std::{convert::Infallible, future::pending, time::Duration};
+
+use anyhow::{Context as _, Result, ensure};
+use jiff::{SignedDuration, Timestamp};
+use orlop_agent::server::{self, Content, Due, Engine};
+use orlop_contract::backup::{Answer, Protected, Search, StoreConfig, StoreProblem};
+use tokio::{
+    sync::{Mutex, watch},
+    time::{Instant, sleep},
+};
+
+use crate::{
+    catalog::{Backup, Catalog, Slice},
+    cluster::{Cluster, Identity},
+    position::Position,
+    store::Store,
+};
+
+/// Longest time between two slices of the log, and so the most that a lost database loses.
+const SLICE_INTERVAL: Duration = Duration::from_secs(55);
+/// Interval in which the database is asked whether its shards have changed or its log is filling.
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+/// An archive that has failed for this long is reported. An election interrupts it for some seconds.
+const LATE_AFTER: Duration = Duration::from_secs(30);
+/// The server knows what it has written itself. Each listing of a bucket costs a request for 1,000 files.
+const LIST_INTERVAL: Duration = Duration::from_hours(1);
+/// Longest wait for the open transactions. MongoDB ends one after a minute.
+const SETTLE_WAIT: Duration = Duration::from_secs(90);
+const SETTLE_PAUSE: Duration = Duration::from_millis(500);
+
+type Server = server::Server<Backups>;
+
+/// The locks are taken in the order of the fields.
+struct Backups {
+    store: Store,
+    /// The connections of the archive. Locked while a slice is written or the store is listed.
+    archiver: Mutex<Option<archive::Archiver>>,
+    catalog: Mutex<Catalog>,
+    /// Time of the last listing. `None` if the next reading must list the store.
+    listed_at: watch::Sender<Option<Instant>>,
+    /// The database whose log is being archived.
+    present: watch::Sender<Option<Identity>>,
+}
+
+pub(crate) async fn run(config: StoreConfig) -> Result<()> {
+    let backups = Backups {
+        store: Store::open(&config).await?,
+        archiver: Mutex::default(),
+        catalog: Mutex::default(),
+        listed_at: watch::Sender::default(),
+        present: watch::Sender::default(),
+    };
+    let server = Server::new(backups, config);
+    server.status.send_modify(|it| it.awaits_backup = true);
+    tokio::select! {
+        ended = server.run() => ended,
+        never = keep_archiving(&server) => match never {},
+    }
+}
+
+impl Engine for Backups {
+    const PROGRAM: &'static str = crate::PROGRAM;
+
+    async fn read(&self) -> Result<Content> {
+        if self
+            .listed_at
+            .borrow()
+            .is_none_or(|it| it.elapsed() > LIST_INTERVAL)
+        {
+            self.list().await?;
+        }
+        let catalog = self.catalog.lock().await;
+        Ok(Content {
+            backups: catalog.backups.iter().map(Backup::info).collect(),
+            until: catalog.latest().map(|(_, reach)| reach.next().second()),
+            owner: catalog.backups.last().map(|it| it.database.clone()),
+        })
+    }
+
+    fn problem(message: &str) -> StoreProblem {
+        let has = |parts: &[&str]| parts.iter().any(|part| message.contains(part));
+        if has(&["StatusCode: 401", "StatusCode: 403"]) {
+            StoreProblem::Refused("the bucket does not accept the keys".to_owned())
+        } else if has(&["bad password", "encrypted", "unsupported format"]) {
+            let cause = "the store was not written with this passphrase, or only one side has one";
+            StoreProblem::Refused(cause.to_owned())
+        } else {
+            StoreProblem::Unreadable(message.to_owned())
+        }
+    }
+
+    async fn back_up(server: &Server, due: Due<'_>) -> Result<bool> {
+        let backups = &server.engine;
+        let Some(present) = backups.present.borrow().clone() else {
+            return Ok(false);
+        };
+        let is_due = is_due(
+            &*backups.catalog.lock().await,
+            &present,
+            due,
+            Timestamp::now(),
+        );
+        if !is_due {
+            return Ok(false);
+        }
+        // This also makes room on a full volume, and notices another database in the same store.
+        backups.list().await?;
+        server.read().await;
+        if server.status.borrow().problem.is_some() {
+            return Ok(false);
+        }
+        backups.expire(due.protected, &present.line).await?;
+        make(server, due).await?;
+        backups.list().await?;
+        backups.expire(due.protected, &present.line).await?;
+        Ok(true)
+    }
+
+    async fn search(server: &Server, search: &Search) -> Result<Answer> {
+        search::run(server, search).await
+    }
+}
+
+impl Backups {
+    async fn list(&self) -> Result<()> {
+        let _no_slice = self.archiver.lock().await;
+        self.listed_at.send_replace(None);
+        let listed = Catalog::read(&self.store).await?;
+        *self.catalog.lock().await = listed;
+        self.listed_at.send_replace(Some(Instant::now()));
+        Ok(())
+    }
+
+    async fn expire(&self, protected: &Protected, line: &str) -> Result<()> {
+        let oldest =
+            Timestamp::now() - SignedDuration::from_hours(24 * i64::from(protected.keep_days));
+        let expired = self.catalog.lock().await.expired(oldest, line);
+        for paths in expired.iter().filter(|it| !it.is_empty()) {
+            self.listed_at.send_replace(None);
+            self.store.delete(paths).await?;
+        }
+        Ok(())
+    }
+}
+
+/// A backup is due by its schedule, and whenever none leads to the present. The schedule waits while a shard
+/// is removed, because dumps fail while collections move, and a backup follows the removal anyway.
+fn is_due(catalog: &Catalog, present: &Identity, due: Due<'_>, now: Timestamp) -> bool {
+    let is_scheduled = |last: &Backup| {
+        due.schedule
+            .next_after(last.started_at)
+            .is_some_and(|it| it <= now)
+    };
+    due.request.is_some()
+        || leading_to_present(catalog, &present.line)
+            .is_none_or(|it| is_scheduled(it) && !present.is_draining)
+}
+
+/// The last backup. `None` after a restore, after a change of the shards, and after a gap in the log.
+fn leading_to_present<'a>(catalog: &'a Catalog, line: &str) -> Option<&'a Backup> {
+    let newest = catalog.log.get(line).and_then(|slices| slices.last());
+    let last = catalog.backups.last().filter(|it| it.line == line);
+    last.filter(|it| catalog.slices_after(it).last().as_ref() == newest)
+}
+
+async fn make(server: &Server, due: Due<'_>) -> Result<()> {
+    let (store, started_at) = (&server.engine.store, Timestamp::now());
+    let first = archive_now(server, due.protected).await?;
+    let mut cluster = Cluster::find(&due.protected.members).await?;
+    let Identity {
+        origin,
+        line,
+        restores,
+        is_draining: _,
+    } = cluster.identity.clone();
+    let mut backup = Backup {
+        label: started_at.strftime("%Y%m%d-%H%M%S").to_string(),
+        database: due.protected.database.clone(),
+        request: due.request.cloned(),
+        origin,
+        line,
+        restores,
+        started_at,
+        start: first.settled,
+        begun: first.to,
+        shards: cluster.shard_count(),
+        ..Backup::default()
+    };
+    dump::all(&mut cluster, store, &mut backup).await?;
+    let last = backup.dumps.values().copied().fold(first.to, Position::max);
+    backup.end = Position::before(last.end_of_second());
+    archive_until(server, due.protected, backup.end).await?;
+    let is_whole = server.engine.catalog.lock().await.reach(&backup).is_some();
+    ensure!(
+        is_whole,
+        "the shards have changed during the backup, or its log has a gap"
+    );
+    let mut upload = store.prepare("backup")?;
+    let written = upload.write(&serde_json::to_vec(&backup)?).await;
+    upload.end(written).await?;
+    store.publish("backup", &backup.path()).await?;
+    tracing::info!(backup.label, backup.request, backup.bytes, "made a backup");
+    Ok(())
+}
+
+async fn keep_archiving(server: &Server) -> Infallible {
+    let Some(protected) = &server.config.protects else {
+        return pending().await;
+    };
+    let mut worked_at = Instant::now();
+    loop {
+        sleep(CHECK_INTERVAL).await;
+        let failure = match archive(server, protected, SLICE_INTERVAL).await {
+            Ok(_) => {
+                worked_at = Instant::now();
+                None
+            }
+            Err(error) => Some(format!("{error:#}")).filter(|_| worked_at.elapsed() > LATE_AFTER),
+        };
+        let catalog = server.engine.catalog.lock().await;
+        server.status.send_modify(|status| {
+            if let Some(present) = &*server.engine.present.borrow() {
+                status.awaits_backup = leading_to_present(&catalog, &present.line).is_none();
+            }
+            if let Some(error) = failure
+                .as_ref()
+                .filter(|_| failure != status.archive_failure)
+            {
+                tracing::warn!(error, "failed to archive the log");
+            }
+            status.archive_failure = failure;
+        });
+    }
+}
+
+/// Archives the log until a restore can reach this position.
+async fn archive_until(server: &Server, protected: &Protected, wanted: Position) -> Result<()> {
+    let deadline = Instant::now() + SETTLE_WAIT;
+    let early = Timestamp::now().duration_until(wanted.end_of_second());
+    sleep(early.try_into().unwrap_or_default()).await;
+    while archive_now(server, protected).await?.settled < wanted {
+        ensure!(
+            Instant::now() < deadline,
+            "a transaction over several shards does not end"
+        );
+        sleep(SETTLE_PAUSE).await;
+    }
+    Ok(())
+}
+
+async fn archive_now(server: &Server, protected: &Protected) -> Result<Slice> {
+    // The kept connections may lead to former primaries. The second attempt has new ones.
+    let first = archive(server, protected, Duration::ZERO).await;
+    let slice = match first {
+        Ok(slice) => slice,
+        Err(_) => archive(server, protected, Duration::ZERO).await?,
+    };
+    slice.context("the database must not write to this store")
+}
+
+/// Writes the next slice, unless the last one is younger than `interval` and the log has room.
+async fn archive(
+    server: &Server,
+    protected: &Protected,
+    interval: Duration,
+) -> Result<Option<Slice>> {
+    let backups = &server.engine;
+    let mut kept = backups.archiver.lock().await;
+    let written = async {
+        let mut archiver = match kept.take() {
+            Some(archiver) => archiver,
+            None => archive::Archiver::new(Cluster::find(&protected.members).await?),
+        };
+        let identity = archiver.cluster.identity.clone();
+        let (is_earlier, last) = {
+            let catalog = backups.catalog.lock().await;
+            let last = catalog
+                .log
+                .get(&identity.line)
+                .and_then(|it| it.last().copied());
+            (is_earlier(&catalog, &identity, &protected.database), last)
+        };
+        if !server.may_write(is_earlier) {
+            return Ok((None, None));
+        }
+        let mut slice = None;
+        if archiver.is_due(interval).await? {
+            let new = archiver.write(last, &backups.store).await?;
+            backups
+                .catalog
+                .lock()
+                .await
+                .log
+                .entry(identity.line.clone())
+                .or_default()
+                .push(new);
+            slice = Some(new);
+        }
+        *kept = Some(archiver);
+        anyhow::Ok((Some(identity), slice))
+    };
+    let written = written.await;
+    backups
+        .present
+        .send_replace(written.as_ref().ok().and_then(|it| it.0.clone()));
+    written.map(|(_, slice)| slice)
+}
+
+/// Another database may use a store with backups only if a Restore has brought it here.
+fn is_earlier(catalog: &Catalog, present: &Identity, database: &str) -> bool {
+    let is_restored = present.restores.iter().any(|it| it.is_of(database));
+    let is_same = catalog.backups.iter().any(|it| it.origin == present.origin);
+    !is_same && !is_restored && !catalog.backups.is_empty()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        catalog::tests::{at, catalog},
+        cluster::Mark,
+    };
+
+    #[test]
+    fn a_backup_is_due_by_its_schedule_and_when_none_leads_to_the_present() {
+        let protected =
+            serde_json::from_str(r#"{"database": "", "schedule": "", "keepDays": 1}"#).unwrap();
+        let due = Due {
+            protected: &protected,
+            schedule: &"@daily".parse().unwrap(),
+            request: None,
+        };
+        let on = |line: &str, is_draining| Identity {
+            line: line.to_owned(),
+            is_draining,
+            ..Identity::default()
+        };
+        let mut catalog = catalog();
+        assert!(!is_due(&catalog, &on("b", true), due, at(25).second()));
+        assert!(!is_due(&catalog, &on("b", false), due, at(23).second()));
+        assert!(is_due(&catalog, &on("b", false), due, at(25).second()));
+        assert!(is_due(&catalog, &on("new", false), due, at(11).second()));
+        catalog.backups.pop();
+        assert!(is_due(&catalog, &on("a", false), due, at(7).second()));
+    }
+
+    #[test]
+    fn a_database_that_started_empty_leaves_the_backups_of_its_predecessor_alone() {
+        let mut present = Identity {
+            origin: "new".to_owned(),
+            ..Identity::default()
+        };
+        assert!(!is_earlier(&Catalog::default(), &present, "shop/db"));
+        for (key, expected) in [("shop/db2/undo", true), ("shop/db/undo", false)] {
+            present.restores = vec![Mark {
+                key: key.to_owned(),
+                at: Timestamp::UNIX_EPOCH,
+            }];
+            assert_eq!(is_earlier(&catalog(), &present, "shop/db"), expected);
+        }
+    }
+}
