@@ -97,8 +97,8 @@ spec:
                     properties:
                       query:
                         description: |-
-                          SQL whose first value must not be false, 0 or null. For MongoDB, a command as JSON that must
-                          find something, such as `{"count": "orders"}`. Default: one that always passes.
+                          SQL whose first value must not be false, 0 or null. A MongoDB needs a command as JSON that finds
+                          something, such as `{"count": "orders"}`, and has `ping` as its default. Default: `select true`.
                         maxLength: 4096
                         minLength: 1
                         type: string

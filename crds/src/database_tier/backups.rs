@@ -130,8 +130,8 @@ pub struct RestoreDrill {
     #[schemars(length(min = 6, max = 100), regex(pattern = rules::SCHEDULE))]
     pub schedule: String,
 
-    /// SQL whose first value must not be false, 0 or null. For MongoDB, a command as JSON that must
-    /// find something, such as `{"count": "orders"}`. Default: one that always passes.
+    /// SQL whose first value must not be false, 0 or null. A MongoDB needs a command as JSON that finds
+    /// something, such as `{"count": "orders"}`, and has `ping` as its default. Default: `select true`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 4096))]
     pub query: Option<String>,
