@@ -40,8 +40,8 @@ create table orlop_signing_keys (period bigint primary key, private_key bytea no
 ";
 
 /// Time after a rotation in which the previous refresh token gets the same successor. It is longer
-/// than a request takes by default, so a client can repeat a refresh whose answer was lost.
-const GRACE: &str = "interval '30 seconds'";
+/// than the failover after a lost zone, so a client can repeat a refresh whose answer was lost in it.
+const GRACE: &str = "interval '2 minutes'";
 /// Maximum number of sessions of a user. A further login ends the one that was idle longest.
 const SESSIONS_MAX: u32 = 100;
 /// Maximum number of rows that a cleanup deletes from a table, so that it stays short.

@@ -47,7 +47,7 @@ async fn refresh(api: Client, tokens: &Value) -> Answer {
 async fn end_grace(postgres: &Postgres) {
     execute(
         postgres,
-        "update orlop_sessions set rotated_at = rotated_at - interval '31 s'",
+        "update orlop_sessions set rotated_at = rotated_at - interval '121 s'",
     )
     .await;
 }
