@@ -1,6 +1,7 @@
 //! APIs with declared types. The API runtime stores their objects in a database and serves them
 //! over HTTP.
 
+use orlop_contract::types::Publish;
 use orlop_contract::{
     api::{ApiConfig, ApiLimits, Auth, Graphql, Per, Rate, WithoutCache},
     types::{TYPES_MAX, Type},
@@ -158,32 +159,15 @@ impl Api {
         fields.map(|field| field.remote.service.as_str())
     }
 
-    /// Names of the brokers that the events use, sorted and without duplicates.
-    #[must_use]
-    pub fn brokers(&self) -> Vec<&str> {
-        let mut brokers: Vec<&str> = self
-            .types
-            .iter()
-            .flat_map(|declared| &declared.events)
-            .filter_map(|event| event.publish.broker.as_deref())
-            .collect();
-        brokers.sort_unstable();
-        brokers.dedup();
-        brokers
+    /// Where its events go.
+    pub fn destinations(&self) -> impl Iterator<Item = &Publish> {
+        let events = self.types.iter().flat_map(|declared| &declared.events);
+        events.map(|event| &event.publish)
     }
 
-    /// Whether its events go to topics of a Kafka.
+    /// Whether some of its events go to topics of a Kafka.
     #[must_use]
     pub fn has_topics(&self) -> bool {
-        let mut events = self.types.iter().flat_map(|declared| &declared.events);
-        events.any(|event| event.publish.topic.is_some())
-    }
-
-    /// Whether a type has events.
-    #[must_use]
-    pub fn has_events(&self) -> bool {
-        self.types
-            .iter()
-            .any(|declared| !declared.events.is_empty())
+        self.destinations().any(|it| it.topic.is_some())
     }
 }

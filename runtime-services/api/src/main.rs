@@ -6,6 +6,7 @@ use clap::Parser as _;
 use orlop_api::{
     Service,
     config::{Args, Config},
+    events::Brokers,
 };
 use orlop_telemetry::program;
 
@@ -14,7 +15,11 @@ async fn main() -> ExitCode {
     let args = Args::parse();
     program::run(args.log_format, &args.log, async |stop| {
         let config = Config::read(&args.config)?;
-        let service = Service::bind(config, &args.addresses(), args.broker()?).await?;
+        let brokers = Brokers {
+            queues: args.broker()?,
+            topics: None,
+        };
+        let service = Service::bind(config, &args.addresses(), brokers).await?;
         service.run(stop).await
     })
     .await

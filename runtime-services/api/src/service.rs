@@ -16,7 +16,7 @@ use crate::{
     cache::{self, Cache},
     cdn::{self, Purger},
     config::{Addresses, Administrator, Config},
-    events::{self, Broker, Relay},
+    events::{self, Brokers, Relay},
     graphql::Graphql,
     http::{self, Api, Components},
     limits::Limiter,
@@ -39,7 +39,7 @@ pub struct Service {
     servers: Arc<Servers>,
     background: Pool,
     cache: Cache,
-    relay: Option<Relay>,
+    relays: Vec<Relay>,
     purger: Option<Purger>,
     requests: Requests,
 }
@@ -116,7 +116,7 @@ impl Service {
     pub async fn bind(
         config: Config,
         addresses: &Addresses,
-        broker: Option<Box<dyn Broker>>,
+        brokers: Brokers,
     ) -> anyhow::Result<Self> {
         let mut registry = Registry::default();
         build::register(&mut registry, "orlop-api", env!("CARGO_PKG_VERSION"));
@@ -127,7 +127,7 @@ impl Service {
         let servers = Arc::new(Servers::new(&config, addresses, &mut registry)?);
         let background = pool::primary(&addresses.database, settings, BACKGROUND_CONNECTIONS)?;
         let cache = create_cache(&config, addresses, &mut registry)?;
-        let relay = create_relay(&config, broker, &background, &mut registry)?;
+        let relays = create_relays(&config, brokers, &background, &mut registry)?;
         let purger = create_purger(&config, addresses, &mut registry)?;
 
         let health = Health::default();
@@ -144,7 +144,7 @@ impl Service {
             servers,
             background,
             cache,
-            relay,
+            relays,
             purger,
             requests,
         })
@@ -182,7 +182,7 @@ impl Service {
             Some(result) => result?,
             None => return Ok(()),
         }
-        let relay = self.relay.as_ref().map(Relay::waker);
+        let relays = self.relays.iter().map(Relay::waker).collect();
         let purges = self.purger.as_ref().map(Purger::queue);
         let background = TaskTracker::new();
         if let Some(purger) = self.purger {
@@ -195,7 +195,7 @@ impl Service {
             &settings,
             self.background,
             &self.cache,
-            self.relay,
+            self.relays,
             &ended,
         );
 
@@ -205,7 +205,7 @@ impl Service {
             Arc::clone(&self.model),
             self.servers,
             self.cache,
-            relay,
+            relays,
             purges,
         );
         let (store, tasks) = (Arc::new(store), writes.clone());
@@ -297,13 +297,13 @@ fn cache_address(addresses: &Addresses) -> Result<Option<cache::Address>, cache:
     Ok(address.map(|address| address.trusting(addresses.redis_ca.as_deref())))
 }
 
-fn create_relay(
+fn create_relays(
     config: &Config,
-    broker: Option<Box<dyn Broker>>,
+    brokers: Brokers,
     database: &Pool,
     registry: &mut Registry,
-) -> anyhow::Result<Option<Relay>> {
-    let Some(broker) = broker else {
+) -> anyhow::Result<Vec<Relay>> {
+    if brokers.queues.is_none() && brokers.topics.is_none() {
         let has_events = config
             .model
             .entities()
@@ -313,10 +313,15 @@ fn create_relay(
             "{} must be set, because types declare events",
             api::AMQP_URL
         );
-        return Ok(None);
-    };
+        return Ok(Vec::new());
+    }
     let metrics = events::Metrics::register(registry);
-    Ok(Some(Relay::new(database.clone(), broker, metrics)))
+    Ok(Relay::of_brokers(
+        brokers,
+        &config.settings.types,
+        database,
+        &metrics,
+    ))
 }
 
 fn create_purger(
@@ -349,12 +354,12 @@ fn spawn_background(
     settings: &api::ApiConfig,
     database: Pool,
     cache: &Cache,
-    relay: Option<Relay>,
+    relays: Vec<Relay>,
     stop: &CancellationToken,
 ) {
     let (cache, pool, token) = (cache.clone(), database.clone(), stop.clone());
     tasks.spawn(async move { cache.monitor(pool, token).await });
-    if let Some(relay) = relay {
+    for relay in relays {
         tasks.spawn(relay.run(stop.clone()));
     }
     let hours = settings.limits.idempotency_hours;

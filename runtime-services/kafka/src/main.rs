@@ -11,7 +11,7 @@ mod worker;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
-use orlop_api::{Service, config::Config};
+use orlop_api::{Service, config::Config, events::Brokers};
 use orlop_telemetry::program;
 use orlop_worker::{Worker, WorkerArgs};
 
@@ -54,8 +54,11 @@ async fn main() -> ExitCode {
         Role::Api(args) => {
             let serve = async |stop| {
                 let config = Config::read(&args.config)?;
-                let broker = Box::new(events::Topics(cluster));
-                let service = Service::bind(config, &args.addresses(), Some(broker)).await?;
+                let brokers = Brokers {
+                    queues: args.broker()?,
+                    topics: Some(Box::new(events::Topics(cluster))),
+                };
+                let service = Service::bind(config, &args.addresses(), brokers).await?;
                 service.run(stop).await
             };
             program::run(args.log_format, &args.log, serve).await

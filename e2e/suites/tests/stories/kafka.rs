@@ -18,6 +18,7 @@ async fn jobs_and_events_keep_their_order_through_scaling_retries_and_a_release(
         for list in ["databases", "apis"] {
             app["spec"][list] = api[list].clone();
         }
+        app["spec"]["brokers"] = json!([app["spec"]["brokers"][0], api["broker"]]);
         let pool = app["spec"]["workers"][0].as_object_mut();
         pool.context("the fixture has no pool")?.remove("replicas");
         let scale = json!({"max": 10, "drainWithin": "5s"});
@@ -143,6 +144,9 @@ async fn events_of_an_object_arrive_in_order(
             .map(|it| json!([it["key"], it["data"]["step"]]))
             .collect();
         ensure!(seen == expected, "{events:?}");
+        // The same API also publishes to a RabbitMQ.
+        let queued = namespace.orlop_queue(&["peek", "placed"]).await?;
+        ensure!(queued.to_string().matches(id).count() == 1, "{queued}");
         Ok(())
     })
     .await
@@ -177,7 +181,12 @@ async fn a_dead_letter_is_counted_shown_and_requeued(
     eventually(WAIT_MAX, "both topics are listed as empty", async || {
         let listed = queue(&["list"]).await?;
         let items = listed["items"].as_array().into_iter().flatten();
-        let counts: Value = items.map(|it| json!([it["queue"], it["ready"]])).collect();
+        let topics = items.filter(|it| {
+            it["queue"]
+                .as_str()
+                .is_some_and(|name| name.starts_with("jobs"))
+        });
+        let counts: Value = topics.map(|it| json!([it["queue"], it["ready"]])).collect();
         ensure!(counts == json!([["jobs", 0], ["jobs.dead", 0]]), "{listed}");
         Ok(())
     })

@@ -12,6 +12,15 @@ pub trait Broker: Debug + Send + Sync {
     fn connect(&self) -> BoxFuture<'_, Result<Box<dyn Connection>, BrokerError>>;
 }
 
+/// The brokers of an API.
+#[derive(Debug, Default)]
+pub struct Brokers {
+    /// A RabbitMQ.
+    pub queues: Option<Box<dyn Broker>>,
+    /// A Kafka.
+    pub topics: Option<Box<dyn Broker>>,
+}
+
 /// A connection that publishes messages.
 pub trait Connection: Debug + Send + Sync {
     fn is_connected(&self) -> bool;

@@ -7,6 +7,9 @@
 //! that ended before it woke its relay. (`NOTIFY` is not used, because it serialises the commits of
 //! all transactions.)
 //!
+//! An API with queues and topics has one relay for each broker, so that an outage of Kafka delays no
+//! job for RabbitMQ. Each of them has its own lock and skips the rows of the other one.
+//!
 //! # Guarantees
 //!
 //! - **No event is lost.** A row is deleted only after a durable queue has confirmed the message,
@@ -14,7 +17,7 @@
 //!   outbox.
 //! - **No event without a change.** A transaction that is rolled back leaves no row.
 //! - **Events of one object stay in order.** A message is published after the confirm of the
-//!   previous message of the same object.
+//!   previous message of the same object to the same broker.
 //! - **A message can be published twice, with the same message id.** This happens if a relay ends,
 //!   or loses its connection to the broker or the database, between the publication and the
 //!   deletion of the row. It concerns at most [`BATCH_MAX`] messages, and up to as many for each
@@ -40,7 +43,7 @@ use serde_json::Value;
 use tokio_postgres::{Error, Transaction, types::Type};
 use uuid::Uuid;
 
-pub use broker::{Broker, BrokerError, Connection, Message, Outcome, Receipt};
+pub use broker::{Broker, BrokerError, Brokers, Connection, Message, Outcome, Receipt};
 pub use metrics::Metrics;
 pub use publisher::BATCH_MAX;
 pub use rabbitmq::RabbitMq;

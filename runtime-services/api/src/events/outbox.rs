@@ -14,8 +14,6 @@ use crate::store::pool;
 /// can take over. A relay uses its session every second.
 const SESSION_TIMEOUT_MILLIS: &str = "15000";
 
-/// Key of the lock. A relay of the first release holds the same lock during a transaction.
-const LOCK_KEY: &str = "hashtextextended(current_schema() || '.orlop_outbox', 0)";
 const SELECT: &str = "select position, id, queue, subject, body, trace, priority from orlop_outbox
     where queue <> all($1) and subject <> all($2) order by position limit $3";
 const DELETE: &str = "delete from orlop_outbox where position = any($1)";
@@ -33,19 +31,31 @@ pub(super) enum OutboxError {
     Database(#[from] Error),
 }
 
+/// The rows that one relay publishes. By default these are all rows.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Share {
+    /// Number of its lock. A relay of the first release holds lock 0 during a transaction.
+    pub(super) lock: u8,
+    /// Queues or topics of the other relay. A name that is no longer declared is tried by both, and
+    /// the broker that knows it takes the message.
+    pub(super) skipped: Vec<String>,
+}
+
 #[derive(Debug)]
 pub(super) struct Outbox {
     client: ClientWrapper,
+    share: Share,
     is_locked: bool,
 }
 
 impl Outbox {
     /// Takes a connection out of the pool, so that the lock is released when this is dropped.
-    pub(super) async fn open(database: &Pool) -> Result<Self, OutboxError> {
+    pub(super) async fn open(database: &Pool, share: Share) -> Result<Self, OutboxError> {
         let client = Client::take(database.get().await?);
         pool::set_if_supported(&client, "idle_session_timeout", SESSION_TIMEOUT_MILLIS).await?;
         Ok(Self {
             client,
+            share,
             is_locked: false,
         })
     }
@@ -53,7 +63,7 @@ impl Outbox {
     /// Returns false if another relay holds the lock.
     pub(super) async fn lock(&mut self) -> Result<bool, Error> {
         if !self.is_locked {
-            let lock = format!("select pg_try_advisory_lock({LOCK_KEY})");
+            let lock = format!("select pg_try_advisory_lock({})", self.lock_key());
             let rows = self.client.query_typed(&lock, &[]).await?;
             let is_locked: Option<bool> = rows.first().map(|row| row.try_get(0)).transpose()?;
             self.is_locked = is_locked == Some(true);
@@ -63,16 +73,25 @@ impl Outbox {
 
     pub(super) async fn unlock(&mut self) -> Result<(), Error> {
         if self.is_locked {
-            let unlock = format!("select pg_advisory_unlock({LOCK_KEY})");
+            let unlock = format!("select pg_advisory_unlock({})", self.lock_key());
             self.client.query_typed(&unlock, &[]).await?;
             self.is_locked = false;
         }
         Ok(())
     }
 
+    fn lock_key(&self) -> String {
+        let number = self.share.lock;
+        format!("hashtextextended(current_schema() || '.orlop_outbox', {number})")
+    }
+
     pub(super) async fn is_empty(&self) -> Result<bool, Error> {
-        let select = "select from orlop_outbox limit 1";
-        Ok(self.client.query_typed(select, &[]).await?.is_empty())
+        let select = "select from orlop_outbox where queue <> all($1) limit 1";
+        let rows = self
+            .client
+            .query_typed(select, &[(&self.share.skipped, Type::TEXT_ARRAY)])
+            .await?;
+        Ok(rows.is_empty())
     }
 
     /// Reads the oldest messages, except those of the given queues and subjects.
@@ -83,6 +102,8 @@ impl Outbox {
         limit: usize,
     ) -> Result<Vec<Message>, Error> {
         let limit = i64::try_from(limit).unwrap_or(i64::MAX);
+        let skipped = self.share.skipped.iter().map(String::as_str);
+        let queues: Vec<&str> = skipped.chain(queues.iter().copied()).collect();
         let parameters: [(&(dyn ToSql + Sync), Type); 3] = [
             (&queues, Type::TEXT_ARRAY),
             (&subjects, Type::TEXT_ARRAY),

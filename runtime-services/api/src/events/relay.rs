@@ -7,6 +7,7 @@ use std::{
 };
 
 use deadpool_postgres::Pool;
+use orlop_contract::types::Type;
 use thiserror::Error;
 use tokio::{
     sync::Notify,
@@ -15,9 +16,9 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    broker::{Broker, BrokerError, Message, Outcome},
+    broker::{Broker, BrokerError, Brokers, Message, Outcome},
     metrics::Metrics,
-    outbox::{Outbox, OutboxError},
+    outbox::{Outbox, OutboxError, Share},
     publisher::Publisher,
 };
 
@@ -68,6 +69,7 @@ impl Waker {
 pub struct Relay {
     database: Pool,
     broker: Box<dyn Broker>,
+    share: Share,
     outbox: Option<Outbox>,
     publisher: Option<Publisher>,
     /// Positions of confirmed messages that are not deleted yet.
@@ -98,10 +100,35 @@ enum Pass {
 }
 
 impl Relay {
-    pub fn new(database: Pool, broker: Box<dyn Broker>, metrics: Metrics) -> Self {
+    /// One relay for each broker.
+    pub fn of_brokers(
+        brokers: Brokers,
+        types: &[Type],
+        database: &Pool,
+        metrics: &Metrics,
+    ) -> Vec<Self> {
+        let events = || types.iter().flat_map(|it| &it.events);
+        let queue_names = events().filter_map(|it| it.publish.queue.clone()).collect();
+        let topic_names = events().filter_map(|it| it.publish.topic.clone()).collect();
+        let Brokers { queues, topics } = brokers;
+        let all = [(queues, topic_names), (topics, queue_names)].into_iter();
+        let used = all.filter_map(|(broker, skipped)| Some((broker?, skipped)));
+        let relay = |((broker, skipped), lock)| {
+            Self::new(
+                database.clone(),
+                broker,
+                Share { lock, skipped },
+                metrics.clone(),
+            )
+        };
+        used.zip(0..).map(relay).collect()
+    }
+
+    fn new(database: Pool, broker: Box<dyn Broker>, share: Share, metrics: Metrics) -> Self {
         Self {
             database,
             broker,
+            share,
             outbox: None,
             publisher: None,
             confirmed: Vec::new(),
@@ -168,7 +195,7 @@ impl Relay {
     async fn pass(&mut self) -> Result<Pass, RelayError> {
         let mut outbox = match self.outbox.take() {
             Some(outbox) => outbox,
-            None => Outbox::open(&self.database).await?,
+            None => Outbox::open(&self.database, self.share.clone()).await?,
         };
         let pass = self.publish(&mut outbox).await?;
         self.outbox = Some(outbox);

@@ -65,8 +65,8 @@ pub(crate) struct Store {
     servers: Arc<Servers>,
     commits: Commits,
     cache: Cache,
-    /// Wakes the relay after each commit, if events are published.
-    relay: Option<Waker>,
+    /// The relays of events, which each commit wakes.
+    relays: Vec<Waker>,
     /// Takes the keys of each change, if a CDN is purged.
     purges: Option<Queue>,
     constraints: Constraints,
@@ -90,7 +90,7 @@ impl Store {
         model: Arc<Model>,
         servers: Arc<Servers>,
         cache: Cache,
-        relay: Option<Waker>,
+        relays: Vec<Waker>,
         purges: Option<Queue>,
     ) -> Self {
         let representations = model
@@ -104,7 +104,7 @@ impl Store {
             servers,
             commits: Commits::default(),
             cache,
-            relay,
+            relays,
             purges,
         }
     }

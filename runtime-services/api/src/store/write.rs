@@ -218,7 +218,7 @@ impl Store {
                 return Err(error);
             }
         };
-        if let Some(relay) = &self.relay {
+        for relay in &self.relays {
             relay.wake();
         }
         if let Some(invalidation) = invalidation {

@@ -183,7 +183,13 @@ impl Api {
             administrator: None,
             purge_token: cdn.map(|_| "token\n".to_owned()),
         };
-        let service = Service::bind(config(spec), &addresses, None).await.unwrap();
+        let service = Service::bind(
+            config(spec),
+            &addresses,
+            orlop_api::events::Brokers::default(),
+        )
+        .await
+        .unwrap();
         let stop = CancellationToken::new();
         let api = Self {
             client: Client(service.address().unwrap()),

@@ -110,7 +110,10 @@ impl TestServer {
         let service = Service::bind(
             Config::new(settings).unwrap(),
             &addresses,
-            Some(Box::new(broker)),
+            orlop_api::events::Brokers {
+                queues: Some(Box::new(broker)),
+                topics: None,
+            },
         )
         .await
         .unwrap();

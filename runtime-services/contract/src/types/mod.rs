@@ -298,8 +298,8 @@ impl EventOn {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Publish {
-    /// Name of the BrokerTier. In an AppPlatform, name of the component. All events of an API use
-    /// the same broker. Default: the only broker of the AppPlatform.
+    /// Name of the BrokerTier. In an AppPlatform, name of the component. An API can publish to one
+    /// RabbitMQ and to one Kafka. Default: the only broker of the AppPlatform with the fitting engine.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 52), regex(pattern = LABEL))]
     pub broker: Option<String>,

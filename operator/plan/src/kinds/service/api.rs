@@ -8,6 +8,7 @@ use k8s_openapi::api::core::v1::{Container, ContainerPort, Volume};
 use orlop_contract::{
     HEALTH_PORT,
     api::{self as contract, WithoutCache},
+    types::Publish,
 };
 use orlop_crds::{
     Api, AppServiceSpec,
@@ -57,17 +58,15 @@ impl ShippedApi {
             let message = "must not be set: the operator was installed without an API image";
             return Err(Invalid::new("spec.api", message));
         }
-        let brokers = api.brokers();
-        if api.has_events() && brokers.len() != 1 {
-            let names = if brokers.is_empty() {
-                "none".to_owned()
-            } else {
-                brokers.join(" and ")
-            };
-            return Err(Invalid::new(
-                "spec.api.types[].events[].publish.broker",
-                format!("must name one broker, but names {names}"),
-            ));
+        let has_no_broker = |it: &Publish| {
+            let mut alike = api
+                .destinations()
+                .filter(|other| other.topic.is_some() == it.topic.is_some());
+            alike.all(|other| other.broker.is_none())
+        };
+        if api.destinations().any(has_no_broker) {
+            let field = "spec.api.types[].events[].publish.broker";
+            return Err(Invalid::new(field, "must name one broker, but names none"));
         }
         check_rates(api)?;
         let url = |service: &str| {

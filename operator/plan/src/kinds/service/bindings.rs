@@ -131,16 +131,17 @@ pub(crate) fn targets(spec: &AppServiceSpec) -> impl Iterator<Item = UseTarget<'
 
 /// Components that the API runtime uses.
 pub(super) fn targets_of_api(api: &Api) -> impl Iterator<Item = UseTarget<'_>> {
-    let broker = if api.has_topics() {
-        UseTarget::Kafka
-    } else {
-        UseTarget::Broker
+    let broker = |has_topic: bool| {
+        let mut alike = api
+            .destinations()
+            .filter(move |it| it.topic.is_some() == has_topic);
+        alike.find_map(|it| it.broker.as_deref())
     };
-    let brokers = api.brokers().into_iter().map(broker);
     [UseTarget::Database(&api.database)]
         .into_iter()
         .chain(api.cache.as_deref().map(UseTarget::Cache))
-        .chain(brokers)
+        .chain(broker(false).map(UseTarget::Broker))
+        .chain(broker(true).map(UseTarget::Kafka))
 }
 
 fn of_api(api: &Api) -> Vec<EnvVar> {

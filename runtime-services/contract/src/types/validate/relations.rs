@@ -84,25 +84,24 @@ fn check_names(model: &Model, problems: &mut Problems) {
     }
 }
 
-/// Checks that all events use one broker, because an API publishes to one broker only.
+/// Checks that all queues are on one broker, and all topics on one. The outbox stores only the name of
+/// a destination, so a queue and a topic must not share one.
 fn check_brokers(types: &[Type], problems: &mut Problems) {
-    let (mut first, mut first_has_topic) = (None, None);
+    let (mut brokers, mut sorts) = (BTreeMap::new(), BTreeMap::new());
     for declared in types {
         for event in &declared.events {
-            let at = || format!("types[{}].events[{}].publish", declared.name, event.name);
-            let has_topic = event.publish.topic.is_some();
-            if *first_has_topic.get_or_insert(has_topic) != has_topic {
-                let message = "must not mix `queue` and `topic` in the events of one API";
-                problems.add(at(), message);
+            let at = format!("types[{}].events[{}].publish", declared.name, event.name);
+            let publish = &event.publish;
+            let sort = publish.topic.as_ref().map_or("queue", |_| "topic");
+            if *sorts.entry(publish.destination()).or_insert(sort) != sort {
+                let message = "must not have the same name for a queue and a topic of one API";
+                problems.add(format!("{at}.{sort}"), message);
             }
-            let Some(broker) = event.publish.broker.as_deref() else {
-                continue;
-            };
-            if *first.get_or_insert(broker) != broker {
-                problems.add(
-                    format!("{}.broker", at()),
-                    "must be the same broker for all events of one API",
-                );
+            if let Some(broker) = publish.broker.as_deref()
+                && *brokers.entry(sort).or_insert(broker) != broker
+            {
+                let message = format!("must be the same broker for all {sort}s of one API");
+                problems.add(format!("{at}.broker"), message);
             }
         }
     }

@@ -190,7 +190,26 @@ fn events_for_two_brokers_are_rejected() {
     assert_eq!(
         problems(declared),
         [
-            "types[Shipment].events[b].publish.broker: must be the same broker for all events of one API"
+            "types[Shipment].events[b].publish.broker: must be the same broker for all queues of one API"
+        ]
+    );
+}
+
+#[test]
+fn events_can_go_to_queues_and_to_topics_with_other_names() {
+    let with_topic = |topic: &str| {
+        let mut declared = shop();
+        declared[1]["events"] = serde_json::json!([
+            {"name": "a", "when": "Created", "publish": {"broker": "mq", "queue": "shipments"}},
+            {"name": "b", "when": "Created", "publish": {"broker": "log", "topic": topic}},
+        ]);
+        declared
+    };
+    assert!(validate(&types(with_topic("history"))).is_ok());
+    assert_eq!(
+        problems(with_topic("shipments")),
+        [
+            "types[Shipment].events[b].publish.topic: must not have the same name for a queue and a topic of one API"
         ]
     );
 }
