@@ -140,7 +140,7 @@ pub struct Postgres {
     pub storage_class_name: Option<String>,
 
     /// CPU and memory of the database. The sizes of its buffers follow from the memory limit.
-    /// Default: no requests and limits, and buffers for 512Mi memory.
+    /// Default: requests of 100m CPU and 128Mi memory, no limits, and buffers for 512Mi memory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
 

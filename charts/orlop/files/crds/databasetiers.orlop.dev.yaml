@@ -474,7 +474,7 @@ spec:
                   resources:
                     description: |-
                       CPU and memory of the database. The sizes of its buffers follow from the memory limit.
-                      Default: no requests and limits, and buffers for 512Mi memory. Fields: see `databasetiers.spec.backup.resources`.
+                      Default: requests of 100m CPU and 128Mi memory, no limits, and buffers for 512Mi memory. Fields: see `databasetiers.spec.backup.resources`.
                     properties:
                       limits:
                         properties:

@@ -150,7 +150,7 @@ impl<'a> Builder<'a> {
                 Start::EntryPoint(_) => diff::fingerprint(&config),
                 Start::Agent => self.keys.fingerprint(&config),
             },
-            ..agent::base(&runner.image, &postgres.pods, postgres.resources.as_ref())
+            ..agent::base(&runner.image, &postgres.pods, runner.resources.as_ref())
         };
         match runner.start {
             Start::EntryPoint(_) => entry_point::node(tier, node).stateful_set(tier),

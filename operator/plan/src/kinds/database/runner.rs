@@ -1,10 +1,14 @@
 //! Which image runs the nodes, and whether Orlop's agent starts PostgreSQL in it.
 //!
-//! An upgrade of the operator restarts no database. So a database keeps its image and its start
-//! until a change of its spec restarts the nodes anyway.
+//! An upgrade of the operator restarts no database. So a database keeps its image, its start
+//! and its default resources until a change of its spec restarts the nodes anyway.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use orlop_contract::postgres::CONFIG;
+use orlop_crds::{
+    Quantity,
+    pod::{Amounts, Resources},
+};
 
 use super::pass::Pass;
 use crate::kinds::tier::{self, Rendering, older_default};
@@ -12,10 +16,16 @@ use crate::kinds::tier::{self, Rendering, older_default};
 /// Name of the image that has the agent. An installation may have another default image.
 const OWN_IMAGE: &str = "orlop-postgres";
 
+/// Requests of a node without `resources`. A pod without requests gets almost no processor time on
+/// a busy node and is evicted first, so a release of its clients could stall the database.
+const DEFAULT_CPU: &str = "100m";
+const DEFAULT_MEMORY: &str = "128Mi";
+
 #[derive(Clone, Debug)]
 pub(super) struct Runner {
     pub(super) start: Start,
     pub(super) image: String,
+    pub(super) resources: Option<Resources>,
 }
 
 /// First program of a node.
@@ -61,21 +71,60 @@ impl Runner {
         } else {
             Start::EntryPoint(Rendering::NEWEST)
         };
+        let declared = &pass.postgres.resources;
         let as_existing = |newest: &Self, rendering| {
             let start = running.map_or(Start::EntryPoint(rendering), |_| Start::Agent);
             if is_restoring || (needs_agent && start != Start::Agent) {
                 return newest.clone();
             }
             let image = older.unwrap_or_else(|| newest.image.clone());
-            Self { start, image }
+            let default = || has_default_resources(pass).then(default_resources);
+            Self {
+                start,
+                image,
+                resources: declared.clone().or_else(default),
+            }
         };
+        let resources = Some(declared.clone().unwrap_or_else(default_resources));
         tier::choose(
-            Self { start, image },
+            Self {
+                start,
+                image,
+                resources,
+            },
             pass.observed,
             as_existing,
             stateful_sets,
         )
     }
+}
+
+fn default_resources() -> Resources {
+    Resources {
+        requests: Some(Amounts {
+            cpu: Some(Quantity::new(DEFAULT_CPU)),
+            memory: Some(Quantity::new(DEFAULT_MEMORY)),
+        }),
+        limits: None,
+    }
+}
+
+/// The released versions of Orlop gave a node without `resources` no requests.
+fn has_default_resources(pass: Pass<'_>) -> bool {
+    let sets = pass.observed.stateful_sets();
+    let pods = sets.filter_map(|set| set.spec.as_ref()?.template.spec.as_ref());
+    pods.filter_map(|pod| {
+        pod.containers
+            .first()?
+            .resources
+            .as_ref()?
+            .requests
+            .as_ref()
+    })
+    .any(|requests| {
+        let amount = |name| requests.get(name).map(|amount| amount.0.as_str());
+        (amount("cpu"), amount("memory")) == (Some(DEFAULT_CPU), Some(DEFAULT_MEMORY))
+    })
 }
 
 /// Image of node 0, if its StatefulSet starts the agent.
