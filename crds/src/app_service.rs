@@ -1,5 +1,6 @@
 //! AppService: a service with one active revision.
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -65,6 +66,10 @@ use crate::{
         "rule": "has(self.api) || !has(self.cdn)",
         "message": "`cdn` must not be set without `api`"
     },
+    {
+        "rule": "!has(self.api) || !has(self.keepAssets)",
+        "message": "`keepAssets` must not be set with `api`"
+    },
     rules::scale_or_replicas(),
     rules::scale_needs_cpu("has(self.api)")
 ]))]
@@ -99,6 +104,13 @@ pub struct AppServiceSpec {
     /// AppService. An AppPlatform derives it from `cdn` of the routes. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cdn: Option<ApiCdn>,
+
+    /// Time after a release for which one pod of the previous revision keeps running. The Services
+    /// `<name>-assets-a` and `<name>-assets-b` lead to it and to the active revision. An AppPlatform
+    /// uses the longest `keepAssets` of the routes. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-kubernetes-validations" = rules::duration_between("1s", "720h")))]
+    pub keep_assets: Option<crate::Duration>,
 
     #[serde(flatten)]
     pub template: ServiceTemplate,
@@ -233,7 +245,20 @@ crate::status! {
         /// Values in use, including defaults.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub effective: Option<EffectiveService>,
+        /// Previous revision that runs with one pod because of `keepAssets`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub kept_for_assets: Option<KeptRevision>,
     }
+}
+
+/// Revision that no longer gets requests, except those for its assets.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct KeptRevision {
+    /// Name of the revision.
+    pub revision: String,
+    /// Time at which requests switched to its successor.
+    pub since: MicroTime,
 }
 
 /// Values in use, including the defaults.

@@ -129,7 +129,7 @@ pub enum CacheMode {
 
 impl CacheMode {
     /// Why the mode of a cache cannot change, with the steps that lead to the other mode.
-    pub const CHANGE_REFUSED: &str = "`valkey.mode` and `external` of an existing cache cannot be changed, because its keys would not move; add a cache with another name, copy the keys that you need as docs/caches.md shows, change `uses` to the new cache, and then remove this one";
+    pub const CHANGE_REFUSED: &str = "`valkey.mode` and `external` of an existing cache cannot be changed, because its keys would not move; add a cache with another name, copy the keys that you need as docs/guides/caches.md shows, change `uses` to the new cache, and then remove this one";
 }
 
 /// Whether one zone may contain half of the primaries or more.

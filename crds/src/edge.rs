@@ -62,6 +62,15 @@ pub struct Route {
     /// Limit on the rate of requests. Further ones get the status 429. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rate_limit: Option<RateLimit>,
+    /// Time after a release for which browsers still get the scripts and other files of the previous
+    /// revision. One of its pods keeps running, and gets the `GET` requests that the new revision
+    /// answers with 404. Only for services with HTTP. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-kubernetes-validations" = rules::duration_between("1s", "720h")))]
+    pub keep_assets: Option<Duration>,
+    /// Whether the edge compresses text with gzip. Only for services with HTTP. Default: false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub compress: bool,
 }
 
 /// Limit on the rate of a route's requests. Each replica of the edge counts on its own.

@@ -491,7 +491,7 @@ spec:
               rule: "!has(self.external) || !(has(self.zoneMajority) || has(self.deletion))"
             - message: "with `mode: Replicated`, `zoneMajority` must not be set, and the proxy must have pods, because it finds the primary"
               rule: "!(has(self.valkey) && has(self.valkey.mode) && self.valkey.mode == 'Replicated') || !(has(self.zoneMajority) || has(self.proxy) && has(self.proxy.replicas) && self.proxy.replicas == 0)"
-            - message: "`valkey.mode` and `external` of an existing cache cannot be changed, because its keys would not move; add a cache with another name, copy the keys that you need as docs/caches.md shows, change `uses` to the new cache, and then remove this one"
+            - message: "`valkey.mode` and `external` of an existing cache cannot be changed, because its keys would not move; add a cache with another name, copy the keys that you need as docs/guides/caches.md shows, change `uses` to the new cache, and then remove this one"
               rule: >-
                 has(self.valkey) == has(oldSelf.valkey) && (has(self.valkey) &&
                 has(self.valkey.mode) && self.valkey.mode == 'Replicated') == (has(oldSelf.valkey) &&

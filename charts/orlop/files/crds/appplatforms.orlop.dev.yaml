@@ -966,6 +966,8 @@ spec:
                             x-kubernetes-validations:
                             - message: "`edgeTtl` must not be set with `purge`, because the cache of the edge cannot be purged"
                               rule: "!has(self.edgeTtl) || !has(self.purge)"
+                          compress:
+                            type: boolean
                           cors:
                             properties:
                               credentials:
@@ -991,6 +993,13 @@ spec:
                             minLength: 1
                             pattern: ^([*]\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                             type: string
+                          keepAssets:
+                            maxLength: 32
+                            pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be at least 1s and at most 720h
+                              rule: duration(self) >= duration('1s') && duration(self) <= duration('720h')
                           maxBodySize:
                             maxLength: 20
                             minimum: 0.0
@@ -2298,7 +2307,7 @@ spec:
                     rule: "!has(self.external) || !(has(self.zoneMajority) || has(self.deletion))"
                   - message: "with `mode: Replicated`, `zoneMajority` must not be set, and the proxy must have pods, because it finds the primary"
                     rule: "!(has(self.valkey) && has(self.valkey.mode) && self.valkey.mode == 'Replicated') || !(has(self.zoneMajority) || has(self.proxy) && has(self.proxy.replicas) && self.proxy.replicas == 0)"
-                  - message: "`valkey.mode` and `external` of an existing cache cannot be changed, because its keys would not move; add a cache with another name, copy the keys that you need as docs/caches.md shows, change `uses` to the new cache, and then remove this one"
+                  - message: "`valkey.mode` and `external` of an existing cache cannot be changed, because its keys would not move; add a cache with another name, copy the keys that you need as docs/guides/caches.md shows, change `uses` to the new cache, and then remove this one"
                     rule: >-
                       has(self.valkey) == has(oldSelf.valkey) && (has(self.valkey) &&
                       has(self.valkey.mode) && self.valkey.mode == 'Replicated') == (has(oldSelf.valkey) &&
@@ -5580,6 +5589,9 @@ spec:
                             x-kubernetes-validations:
                             - message: "`edgeTtl` must not be set with `purge`, because the cache of the edge cannot be purged"
                               rule: "!has(self.edgeTtl) || !has(self.purge)"
+                          compress:
+                            description: "Whether the edge compresses text with gzip. Only for services with HTTP. Default: false."
+                            type: boolean
                           cors:
                             description: "Access for web pages from other origins. Default: `cors` of the edge."
                             properties:
@@ -5614,6 +5626,17 @@ spec:
                             minLength: 1
                             pattern: ^([*]\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                             type: string
+                          keepAssets:
+                            description: |-
+                              Time after a release for which browsers still get the scripts and other files of the previous
+                              revision. One of its pods keeps running, and gets the `GET` requests that the new revision
+                              answers with 404. Only for services with HTTP. Default: none.
+                            maxLength: 32
+                            pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be at least 1s and at most 720h
+                              rule: duration(self) >= duration('1s') && duration(self) <= duration('720h')
                           maxBodySize:
                             description: |-
                               Maximum size of the body of a request. Larger ones get the status 413. With `GRPC` there is

@@ -569,8 +569,8 @@ spec:
                                 properties:
                                   broker:
                                     description: |-
-                                      Name of the BrokerTier. In an AppPlatform, name of the component. All events of an API use
-                                      the same broker. Default: the only broker of the AppPlatform.
+                                      Name of the BrokerTier. In an AppPlatform, name of the component. An API can publish to one
+                                      RabbitMQ and to one Kafka. Default: the only broker of the AppPlatform with the fitting engine.
                                     maxLength: 52
                                     minLength: 1
                                     pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -1450,6 +1450,17 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              keepAssets:
+                description: |-
+                  Time after a release for which one pod of the previous revision keeps running. The Services
+                  `<name>-assets-a` and `<name>-assets-b` lead to it and to the active revision. An AppPlatform
+                  uses the longest `keepAssets` of the routes. Default: none.
+                maxLength: 32
+                pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                type: string
+                x-kubernetes-validations:
+                - message: must be at least 1s and at most 720h
+                  rule: duration(self) >= duration('1s') && duration(self) <= duration('720h')
               nodeSelector:
                 additionalProperties:
                   maxLength: 63
@@ -2859,6 +2870,8 @@ spec:
               rule: has(self.api) || !has(self.classes)
             - message: "`cdn` must not be set without `api`"
               rule: has(self.api) || !has(self.cdn)
+            - message: "`keepAssets` must not be set with `api`"
+              rule: "!has(self.api) || !has(self.keepAssets)"
             - message: "`replicas` must not be set with `scale`"
               rule: "!has(self.scale) || !has(self.replicas)"
             - message: "`resources.requests.cpu` must be set with `scale`, because `scale.cpuPercent` is a percentage of it"
@@ -3155,6 +3168,20 @@ spec:
                 - instead
                 - message
                 - reason
+                - revision
+                - since
+                type: object
+              keptForAssets:
+                description: Previous revision that runs with one pod because of `keepAssets`.
+                properties:
+                  revision:
+                    description: Name of the revision.
+                    type: string
+                  since:
+                    description: Time at which requests switched to its successor.
+                    format: date-time
+                    type: string
+                required:
                 - revision
                 - since
                 type: object

@@ -1,5 +1,6 @@
 //! Releases under load. Requests must not be lost.
 
+mod assets;
 mod autoscaling;
 mod checks;
 mod commands;

@@ -12,7 +12,7 @@ use crate::{
 };
 
 const SET_REGISTRY: &str =
-    "push the images as docs/install.md shows, and set `images.registry` of the chart";
+    "push the images as docs/guides/install.md shows, and set `images.registry` of the chart";
 
 pub(super) fn findings(facts: &Facts) -> Vec<Finding> {
     let Some(operator) = facts.operator() else {
@@ -46,7 +46,7 @@ fn absent(others: &[Deployment], facts: &Facts) -> Finding {
         return Finding::warning(
             "operator",
             "it is not installed",
-            "install it as docs/install.md shows",
+            "install it as docs/guides/install.md shows",
         );
     }
     Finding::problem(

@@ -1,4 +1,4 @@
-//! The plan as `-o json` prints it. `docs/cli.md` describes the fields.
+//! The plan as `-o json` prints it. `docs/reference/cli.md` describes the fields.
 //!
 //! It has no value of a spec, a Secret or a ConfigMap: only names, paths, revisions and numbers.
 

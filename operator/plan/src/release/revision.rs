@@ -17,7 +17,14 @@ use crate::{engine::diff::fingerprint, program::volumes};
 pub fn revision_fields(mut spec: Value) -> Value {
     if let Value::Object(fields) = &mut spec {
         // These fields change no pod.
-        for field in ["replicas", "scale", "expose", "appProtocol", "egress"] {
+        for field in [
+            "replicas",
+            "scale",
+            "expose",
+            "appProtocol",
+            "egress",
+            "keepAssets",
+        ] {
             fields.remove(field);
         }
         let release = fields.remove("release");

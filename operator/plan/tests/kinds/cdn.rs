@@ -191,3 +191,25 @@ fn the_largest_number_of_routes_with_a_cdn_fits_into_a_config_map() {
     assert!(bytes < 1 << 20, "{bytes}");
     assert!(refusal(&with_routes(84)).contains("counts six times"));
 }
+
+#[test]
+fn only_routes_of_services_with_http_are_compressed_or_keep_assets() {
+    for (field, value, directive) in [
+        ("compress", json!(true), "gzip on;"),
+        ("keepAssets", json!("1h"), "http_404;"),
+    ] {
+        let mut route = json!({"name": "a", "path": "/"});
+        let config = |route: &Value| object(&with_service(route), Kind::ConfigMap).to_string();
+        assert!(!config(&route).contains(directive));
+        route[field] = value;
+        assert!(config(&route).contains(directive));
+
+        let mut api = with_api(&[]);
+        api.spec.apis[0].routes = vec![serde_json::from_value(route.clone()).unwrap()];
+        route["protocol"] = json!("GRPC");
+        for refused in [api, with_service(&route)] {
+            let message = refusal(&refused);
+            assert!(message.contains(&format!("routes[a].{field}")), "{message}");
+        }
+    }
+}

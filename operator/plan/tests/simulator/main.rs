@@ -13,6 +13,7 @@
 
 mod admission;
 mod api_server;
+mod assets;
 mod autoscaling;
 mod cluster;
 mod data_services;

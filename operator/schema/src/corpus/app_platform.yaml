@@ -232,6 +232,8 @@ spec:
       cors: {origins: ["http://localhost:5173", "https://*.example.com"]}
     - name: assets
       path: /assets
+      keepAssets: 24h
+      compress: true
       cdn: {ttl: 5m, staleWhileRevalidate: 30s, staleIfError: 24h, keys: [catalog], edgeTtl: 2s}
     - {name: pages, path: /pages, rateLimit: {perMinute: 60, burst: 10, per: Client}, cdn: {ttl: 1h, purge: {format: Fastly, secretName: cdn}}}
   - name: api
@@ -422,6 +424,8 @@ spec:
       path: /invoices
       host: api.example.com
       protocol: HTTP
+      keepAssets: 24h
+      compress: true
       maxBodySize: 10Mi
       timeout: 5m
       buffering: Responses

@@ -123,6 +123,7 @@ metadata: {name: small}
 spec:
   image: web
   port: 80
+  keepAssets: 24h
   release: {promote: {after: 5s}, preview: {path: /next}}
   resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}
   probes:

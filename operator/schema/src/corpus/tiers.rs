@@ -61,6 +61,11 @@ pub(super) fn image_or_api() -> Vec<Relation<'static>> {
             Some("spec"),
         ),
         spec(
+            "an API that keeps assets",
+            json!({"api": api, "keepAssets": "1h"}),
+            Some("spec"),
+        ),
+        spec(
             "a label of Orlop for the pods",
             json!({"image": "web", "port": 80, "podLabels": {"orlop.dev/revision": "1"}}),
             Some("spec.podLabels"),

@@ -61,6 +61,7 @@ fn api(platform: &ValidatedPlatform, component: &ApiComponent) -> AppService {
             api: Some(with_object_names(platform, api)),
             classes: classes(platform, api),
             cdn: cdn(routes),
+            keep_assets: None,
             template: template_with_defaults(&platform.spec, template, &[]),
             uses: Vec::new(),
         },
@@ -137,7 +138,7 @@ fn service(platform: &ValidatedPlatform, component: &ServiceComponent) -> AppSer
         container,
         template,
         uses,
-        routes: _,
+        routes,
     } = component;
     let uses = uses.iter().map(|used| used_object(platform, &used.name));
     AppService {
@@ -149,6 +150,7 @@ fn service(platform: &ValidatedPlatform, component: &ServiceComponent) -> AppSer
             api: None,
             classes: Vec::new(),
             cdn: None,
+            keep_assets: routes.iter().filter_map(|it| it.keep_assets).max(),
             template: template_with_defaults(
                 &platform.spec,
                 template,

@@ -91,11 +91,6 @@ impl Routed<'_> {
         self.preview.as_ref()?.path.as_deref()
     }
 
-    /// Whether a route has the protocol.
-    pub(crate) fn uses(&self, protocol: RouteProtocol) -> bool {
-        self.routes.iter().any(|route| route.protocol() == protocol)
-    }
-
     /// `cdn` of each route that has it.
     pub(crate) fn cdns(&self) -> impl Iterator<Item = &Cdn> {
         self.routes.iter().filter_map(|route| route.cdn.as_ref())
@@ -142,6 +137,7 @@ pub(crate) fn validate(
     references(spec, &components)?;
     events(spec)?;
     cdn::validate(spec)?;
+    file_settings(spec)?;
     let jobs = spec.jobs.iter();
     let jobs = jobs.map(|declared| job::validate(declared, &name, &object.metadata));
     let jobs = jobs.collect::<Result<_, _>>()?;
@@ -317,13 +313,33 @@ fn events(spec: &AppPlatformSpec) -> Result<(), Invalid> {
     Ok(())
 }
 
-/// The named broker, or the only one.
+/// The named broker, or the only one, or the only one whose engine fits a `queue` or a `topic`.
 fn broker_of<'a>(spec: &'a AppPlatformSpec, publish: &Publish) -> Option<&'a BrokerComponent> {
-    match (&publish.broker, spec.brokers.as_slice()) {
-        (Some(name), brokers) => brokers.iter().find(|broker| broker.name == *name),
-        (None, [only]) => Some(only),
-        (None, _) => None,
+    let brokers = spec.brokers.iter();
+    let mut candidates = brokers.filter(|it| match &publish.broker {
+        Some(name) => it.name == *name,
+        None => spec.brokers.len() == 1 || it.spec.kafka.is_some() == publish.topic.is_some(),
+    });
+    candidates.next().filter(|_| candidates.next().is_none())
+}
+
+/// Refuses the settings for pages and their files in other routes. An API must not be compressed by the edge,
+/// because nginx would make its `ETag` weak, and `If-Match` accepts no weak one.
+fn file_settings(spec: &AppPlatformSpec) -> Result<(), Invalid> {
+    let of_apis = spec.apis.iter().flat_map(|it| &it.routes);
+    let of_services = spec.services.iter().flat_map(|it| &it.routes);
+    let of_grpc = of_services.filter(|it| it.protocol() == RouteProtocol::Grpc);
+    for route in of_apis.chain(of_grpc) {
+        let settings = [
+            ("keepAssets", route.keep_assets.is_some()),
+            ("compress", route.compress),
+        ];
+        if let Some((field, _)) = settings.iter().find(|(_, is_set)| *is_set) {
+            let message = "must not be set for an API or with the protocol GRPC";
+            return Err(invalid(&format!("routes[{}].{field}", route.name), message));
+        }
     }
+    Ok(())
 }
 
 fn unique<'a>(values: impl Iterator<Item = &'a str>, field: &str) -> Result<(), Invalid> {

@@ -18,9 +18,12 @@ use k8s_openapi::{
         util::intstr::IntOrString,
     },
 };
-use orlop_crds::pod::{Expose, ExposedPort};
+use orlop_crds::{
+    app_service::KeptRevision,
+    pod::{Expose, ExposedPort},
+};
 
-use super::{job_checks, migration, validate::ValidatedService};
+use super::{assets, job_checks, migration, validate::ValidatedService};
 use crate::{
     Object, Observed,
     kube::{Owner, labels, pods},
@@ -38,6 +41,7 @@ const NO_REVISION: &str = "none";
 pub(super) fn objects(
     service: &ValidatedService,
     decision: &Decision,
+    kept: Option<&KeptRevision>,
     templates: &BTreeMap<Revision, Template>,
     observed: &Observed,
 ) -> Vec<Object> {
@@ -60,6 +64,9 @@ pub(super) fn objects(
         let mut deployment = deployment(service, revision, template, replicas, replacement);
         mark(&mut deployment, replacement, observed);
         objects.push(deployment.into());
+    }
+    for (slot, revision) in assets::slots(service, kept, decision, observed) {
+        objects.push(selecting(service, slot, selector(&service.name, &revision)).into());
     }
     let selected = selector(&service.name, &decision.select);
     objects.push(selecting(service, service.name.clone(), selected.clone()).into());
@@ -88,12 +95,16 @@ pub(super) fn objects(
 
 /// The revision that the Service selects, if it selects exactly one.
 pub(super) fn selected(service: &ValidatedService, observed: &Observed) -> Option<Revision> {
-    let live = observed
-        .service(&service.name)?
-        .spec
-        .as_ref()?
-        .selector
-        .as_ref()?;
+    selected_by(&service.name, service, observed)
+}
+
+/// As [`selected`], for any Service of the service.
+pub(super) fn selected_by(
+    name: &str,
+    service: &ValidatedService,
+    observed: &Observed,
+) -> Option<Revision> {
+    let live = observed.service(name)?.spec.as_ref()?.selector.as_ref()?;
     let revision = Revision::parse(live.get(labels::REVISION)?)?;
     (*live == selector(&service.name, &revision)).then_some(revision)
 }

@@ -1,6 +1,7 @@
 //! AppService: one Deployment for each revision, and a Service that selects exactly one of them.
 
 mod api;
+mod assets;
 pub(crate) mod bindings;
 mod build;
 mod checks;
@@ -23,6 +24,7 @@ use orlop_crds::{
     release::ReleaseRecord,
 };
 
+pub(crate) use assets::slot_names;
 pub(crate) use bindings::of_uses as bindings_of;
 pub(crate) use build::{SERVICE_PORT, host, preview_name};
 pub(crate) use status::{held, release_step};
@@ -113,7 +115,9 @@ impl Reconcile for AppService {
         let service = &service.configured(observed);
         let known = release::without_messages(&service.record);
         let pruning = recorded.map(AppServiceStatus::pruning).unwrap_or_default();
-        let observation = observation::observe(service, observed, pruning);
+        let mut observation = observation::observe(service, observed, pruning);
+        let kept = recorded.and_then(|status| status.kept_for_assets.as_ref());
+        assets::hide_kept(service, kept, &mut observation);
         let desired = DesiredRelease {
             revision: service.revision.clone(),
             replicas: scale::needed(service, &observation, observed),
@@ -123,6 +127,7 @@ impl Reconcile for AppService {
         };
         let mut decision = release::step(&desired, &observation, &known, now);
         scale::keep_autoscaled(service, &mut decision, &observation, observed);
+        let kept = assets::keep(service, kept, &mut decision, observed, now);
         let (exclusive, stops_old_first) = (&service.exclusive, service.policy.stops_old_first);
         exclusive.start_after_others(&mut decision.run, stops_old_first, observed);
         job_checks::record_passed(&mut decision.record, service, observed);
@@ -132,7 +137,7 @@ impl Reconcile for AppService {
             Some(_) => BTreeMap::new(),
             None => templates(service, observed, &decision, is_migrated),
         };
-        let objects = build::objects(service, &decision, &templates, observed);
+        let objects = build::objects(service, &decision, kept.as_ref(), &templates, observed);
         let keep = keep(service, &decision, &objects, observed);
         let writes = if decision.record == known {
             Writes::new(objects, keep, recorded, observed)
@@ -144,6 +149,7 @@ impl Reconcile for AppService {
         let view = View::new(service, &decision, observed, now);
         let status = AppServiceStatus {
             flows: flows::running(service, &decision.record, observed),
+            kept_for_assets: kept,
             ..view.status()
         };
         let readiness = view.readiness(awaited.as_deref());

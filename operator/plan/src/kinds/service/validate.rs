@@ -101,6 +101,7 @@ impl ValidatedService {
                 strategy.keep_old.is_some_and(|it| it.as_millis() > 0),
                 Conflict::KeepOld,
             ),
+            (self.spec.keep_assets.is_some(), Conflict::KeepAssets),
         ];
         let mut conflicts = conflicts.into_iter();
         conflicts.find_map(|(is_set, conflict)| is_set.then_some(conflict))

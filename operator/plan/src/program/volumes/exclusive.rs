@@ -112,6 +112,7 @@ pub(crate) enum Conflict {
     Scale,
     Preview,
     KeepOld,
+    KeepAssets,
     Overlap,
 }
 
@@ -127,6 +128,10 @@ impl Conflict {
             Self::KeepOld => (
                 "spec.release.keepOld",
                 "must be 0s: the old revision cannot run beside the new one",
+            ),
+            Self::KeepAssets => (
+                "spec.keepAssets",
+                "must not be set: the old revision cannot run beside the new one",
             ),
             Self::Overlap => (
                 "spec.release.mode",

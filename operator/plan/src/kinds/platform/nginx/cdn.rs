@@ -1,4 +1,4 @@
-//! Headers for a CDN, and the cache of the edge. `docs/cdn.md` describes the behaviour.
+//! Headers for a CDN, and the cache of the edge. `docs/guides/cdn.md` describes the behaviour.
 //!
 //! - The headers are added to each response, also to one from the cache. So the cache contains
 //!   nothing that the edge has derived from a request.

@@ -1,4 +1,4 @@
-//! The access log, and the trace of a request. `docs/logs.md` describes the fields.
+//! The access log, and the trace of a request. `docs/guides/logs.md` describes the fields.
 
 use orlop_crds::edge::Edge;
 

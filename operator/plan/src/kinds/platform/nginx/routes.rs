@@ -13,6 +13,15 @@ use super::{
 };
 use crate::kinds::platform::validate::Routed;
 
+/// HTML needs no entry in the types. Without `gzip_proxied`, nginx would not compress for a CDN.
+const COMPRESSION: [&str; 5] = [
+    "gzip on;",
+    "gzip_vary on;",
+    "gzip_proxied any;",
+    "gzip_min_length 1024;",
+    "gzip_types text/css text/plain text/javascript text/xml application/javascript application/json application/manifest+json application/wasm application/xml image/svg+xml;",
+];
+
 /// Locations of a route, and of the same route below `preview_path`.
 pub(super) fn locations(
     routed: &Routed<'_>,
@@ -27,11 +36,14 @@ pub(super) fn locations(
         settings.extend(cdn::served(routed, declared, !cors.is_empty()));
         of_preview.extend(cdn::previewed());
     }
+    if route.keep_assets.is_some() {
+        settings.push("proxy_next_upstream error timeout http_404;".to_owned());
+    }
     settings.extend(cors.iter().cloned());
     of_preview.extend(cors);
     let path = route.path.trim_end_matches('/');
     let to = |upstream: &str| vec![pass(route, upstream)];
-    let mut text = matching(path, &settings, |_| to(&upstream(routed, route.protocol())));
+    let mut text = matching(path, &settings, |_| to(&upstream(routed, route)));
     if let Some(below) = preview_path {
         let upstream = preview_upstream(routed.name);
         text += &matching(&format!("{below}{path}"), &of_preview, |is_below| {
@@ -77,6 +89,9 @@ fn settings(routed: &Routed<'_>, route: &Route) -> Vec<String> {
                     ["proxy_read_timeout", "proxy_send_timeout"],
                     timeout,
                 ));
+            }
+            if route.compress {
+                lines.extend(COMPRESSION.map(str::to_owned));
             }
             if route.buffering() == Buffering::Responses {
                 lines.push("proxy_buffering on;".to_owned());

@@ -56,9 +56,12 @@ impl<'a> Server<'a> {
         }
     }
 
-    /// A route with `cdn` counts as six, because its configuration is that much longer.
+    /// A route with `cdn` counts as six, and `compress` as one more, because the configuration is that much
+    /// longer.
     pub(in crate::kinds::platform) fn route_count(&self) -> usize {
-        let count = |it: &HostRoute<'_>| if it.route.cdn.is_some() { 6 } else { 1 };
+        let count = |it: &HostRoute<'_>| {
+            (if it.route.cdn.is_some() { 6 } else { 1 }) + usize::from(it.route.compress)
+        };
         self.routes.iter().map(count).sum()
     }
 

@@ -12,15 +12,20 @@
 //!   service may close an open connection at any time, and they could not be sent again.
 //! - Open connections lead to the old revision after a release, so they are used for half a second
 //!   at most.
+//! - A route with `keepAssets` has the two Services of `service::assets` as backups, and goes on to
+//!   them after a 404.
 
 use std::fmt::Write as _;
 
-use orlop_crds::{edge::RouteProtocol, release::PreviewHeader};
+use orlop_crds::{
+    edge::{Route, RouteProtocol},
+    release::PreviewHeader,
+};
 
 use crate::{
     kinds::{
         platform::validate::{Routed, ValidatedPlatform},
-        service::{SERVICE_PORT, host, preview_name},
+        service::{SERVICE_PORT, host, preview_name, slot_names},
     },
     kube::pods::DRAIN_PAUSE_SECS,
 };
@@ -43,16 +48,49 @@ const IDLE_MILLIS: i64 = 100;
 /// so a release loses no request.
 const _: () = assert!(REUSE_MILLIS + IDLE_MILLIS < DRAIN_PAUSE_SECS * 1000);
 
+/// Only reads of assets may reach the previous revision.
+const ASSETS_MAP: &str = "    map $request_method $orlop_assets {
+        default $orlop_once;
+        GET     _assets;
+        HEAD    _assets;
+    }
+";
+
+/// What the requests of a route are. Each sort has upstreams of its own.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Sort {
+    Http,
+    Assets,
+    Grpc,
+}
+
+impl Sort {
+    fn of(route: &Route) -> Self {
+        match route.protocol() {
+            RouteProtocol::Http if route.keep_assets.is_some() => Self::Assets,
+            RouteProtocol::Http => Self::Http,
+            RouteProtocol::Grpc => Self::Grpc,
+        }
+    }
+
+    fn is_in(self, routed: &Routed<'_>) -> bool {
+        routed.routes.iter().any(|route| Self::of(route) == self)
+    }
+}
+
 pub(super) fn upstreams(platform: &ValidatedPlatform, routed: &[Routed<'_>]) -> String {
-    routed.iter().map(|it| component(platform, it)).collect()
+    let has_assets = routed.iter().any(|it| Sort::Assets.is_in(it));
+    let map = has_assets.then(|| ASSETS_MAP.to_owned());
+    let components = routed.iter().map(|it| component(platform, it));
+    map.into_iter().chain(components).collect()
 }
 
 /// Upstream for the requests of a route. It can contain variables.
-pub(super) fn upstream(routed: &Routed<'_>, protocol: RouteProtocol) -> String {
+pub(super) fn upstream(routed: &Routed<'_>, route: &Route) -> String {
     if preview_header(routed).is_some() {
-        return format!("${}", selected(routed.name, protocol));
+        return format!("${}", selected(routed.name, Sort::of(route)));
     }
-    served(routed.name, protocol)
+    served(routed.name, Sort::of(route))
 }
 
 /// Upstream for the new revision.
@@ -62,19 +100,21 @@ pub(super) fn preview_upstream(component: &str) -> String {
 }
 
 /// Upstream for the served revision.
-fn served(component: &str, protocol: RouteProtocol) -> String {
-    match protocol {
-        RouteProtocol::Http => format!("{component}$orlop_once"),
-        RouteProtocol::Grpc => format!("{component}_grpc"),
+fn served(component: &str, sort: Sort) -> String {
+    match sort {
+        Sort::Http => format!("{component}$orlop_once"),
+        Sort::Assets => format!("{component}$orlop_assets"),
+        Sort::Grpc => format!("{component}_grpc"),
     }
 }
 
 /// Variable with the upstream that the preview header selects.
-fn selected(component: &str, protocol: RouteProtocol) -> String {
+fn selected(component: &str, sort: Sort) -> String {
     let component = component.replace('-', "_");
-    match protocol {
-        RouteProtocol::Http => format!("orlop_to_{component}"),
-        RouteProtocol::Grpc => format!("orlop_grpc_to_{component}"),
+    match sort {
+        Sort::Http => format!("orlop_to_{component}"),
+        Sort::Assets => format!("orlop_assets_to_{component}"),
+        Sort::Grpc => format!("orlop_grpc_to_{component}"),
     }
 }
 
@@ -87,11 +127,19 @@ fn component(platform: &ValidatedPlatform, routed: &Routed<'_>) -> String {
     let object = platform.object_name(name);
     let served = server(platform, &object, "");
     let mut text = String::new();
-    if routed.uses(RouteProtocol::Http) {
+    if Sort::Http.is_in(routed) || Sort::Assets.is_in(routed) {
         text += &group(name, &served.repeat(SENDS_MAX), true);
         text += &group(&format!("{name}_once"), &served.repeat(CONNECTS_MAX), false);
     }
-    if routed.uses(RouteProtocol::Grpc) {
+    if Sort::Assets.is_in(routed) {
+        let slots = slot_names(&object).map(|slot| server(platform, &slot, " backup"));
+        text += &group(
+            &format!("{name}_assets"),
+            &(served.clone() + &slots.concat()),
+            true,
+        );
+    }
+    if Sort::Grpc.is_in(routed) {
         let group_name = format!("{name}_grpc");
         text += &group(&group_name, &served.repeat(CONNECTS_MAX), true);
     }
@@ -104,21 +152,21 @@ fn component(platform: &ValidatedPlatform, routed: &Routed<'_>) -> String {
         };
         text += &group(&preview_upstream(name), &(new + &second), false);
     }
-    for protocol in [RouteProtocol::Http, RouteProtocol::Grpc] {
-        if let Some(header) = preview_header(routed).filter(|_| routed.uses(protocol)) {
-            text += &by_header(name, protocol, header);
+    for sort in [Sort::Http, Sort::Assets, Sort::Grpc] {
+        if let Some(header) = preview_header(routed).filter(|_| sort.is_in(routed)) {
+            text += &by_header(name, sort, header);
         }
     }
     text
 }
 
-fn by_header(component: &str, protocol: RouteProtocol, header: &PreviewHeader) -> String {
+fn by_header(component: &str, sort: Sort, header: &PreviewHeader) -> String {
     let PreviewHeader {
         name: header,
         value,
     } = header;
     let header = header.to_lowercase().replace('-', "_");
-    let (variable, served) = (selected(component, protocol), served(component, protocol));
+    let (variable, served) = (selected(component, sort), served(component, sort));
     let preview = preview_upstream(component);
     // The backslash escapes values that are keywords, such as `default`.
     format!(

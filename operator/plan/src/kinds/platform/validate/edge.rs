@@ -49,7 +49,7 @@ pub(super) fn validate(routed: &[Routed<'_>], edge: &Edge) -> Result<(), Invalid
     let count: usize = servers.iter().map(nginx::Server::route_count).sum();
     if count > ROUTES_MAX {
         let message = format!(
-            "must be at most {ROUTES_MAX} for all hosts together, but are {count}; a route without `host` counts for each host, and a route with `cdn` counts six times"
+            "must be at most {ROUTES_MAX} for all hosts together, but are {count}; a route without `host` counts for each host, and a route with `cdn` counts six times, and one with `compress` once more"
         );
         return Err(invalid("routes", &message));
     }
@@ -68,6 +68,8 @@ fn texts(field: &str, route: &Route) -> Result<(), Invalid> {
         cors,
         cdn,
         rate_limit: _,
+        keep_assets: _,
+        compress: _,
     } = route;
     let texts = [name, path].into_iter().chain(host);
     plain(field, texts.map(String::as_str))?;
