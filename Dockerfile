@@ -2,7 +2,7 @@
 #
 #   docker build --build-arg IMAGES="orlop-operator orlop-edge" --output type=local,dest=archives .
 #
-# `cargo xtask up --context NAME` does that and installs them. docs/install.md has the details.
+# `cargo xtask up --context NAME` does that and installs them. docs/guides/install.md has the details.
 
 # Its libc must not be newer than that of the images.
 ARG ORLOP_RUST_IMAGE=docker.io/library/rust:1.95-slim-bookworm

@@ -30,6 +30,7 @@ jobs:
         - jobs
         - laptop
         - logs
+        - manual
         - monitoring
         - outages
         - plans
@@ -38,6 +39,7 @@ jobs:
         - schema
         - simulator
         - speed
+        - storefront
         - upgrade
         - variants
     runs-on: ubuntu-24.04

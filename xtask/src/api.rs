@@ -27,7 +27,7 @@ pub(crate) fn soak() -> Result<()> {
     command::run_visibly(&mut cargo, LIMIT)
 }
 
-/// Prints the table of `docs/api.md`.
+/// Prints the table of `docs/guides/api.md`.
 pub(crate) fn bench() -> Result<()> {
     const PROGRAMS: [&str; 2] = ["orlop-api-bench", "orlop-api"];
     let (root, progress) = (workspace::root(), Progress::new());

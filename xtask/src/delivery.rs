@@ -74,7 +74,7 @@ fn variable(name: &str, path: &Path) -> (String, String) {
     (name.to_owned(), path.display().to_string())
 }
 
-fn opentofu(layout: &Layout, progress: Progress) -> Result<PathBuf> {
+pub(crate) fn opentofu(layout: &Layout, progress: Progress) -> Result<PathBuf> {
     // OpenTofu looks for providers below the name of its own registry.
     let rename = |folder: &Path| {
         let plugins = folder.join("plugins");

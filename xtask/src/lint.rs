@@ -14,7 +14,7 @@ use crate::arguments::{Help, Verb};
 use crate::cluster::{Layout, packages};
 use crate::progress::Progress;
 use crate::stages::Stages;
-use crate::{cargo, command, go, workspace};
+use crate::{cargo, command, docs, go, storefront, workspace};
 
 /// The first run of clippy checks all dependencies too.
 const CARGO_LIMIT: Duration = Duration::from_mins(20);
@@ -22,7 +22,7 @@ const QUICK_LIMIT: Duration = Duration::from_mins(1);
 
 pub(crate) const VERB: Verb = Verb {
     name: "lint",
-    about: "Check format, lints, dependencies, crate boundaries, scripts, workflows and chart",
+    about: "Check format, lints, dependencies, crate boundaries, scripts, workflows, chart, manual and storefront",
     help: Some(Help {
         usage: "[--without-clippy]",
         arguments: &[(
@@ -55,6 +55,8 @@ fn run(with_clippy: bool) -> anyhow::Result<()> {
     stages.run("shell scripts", || shell_scripts(&root));
     stages.run("workflows", || workflows(&root));
     stages.run("gofmt", || gofmt(&root));
+    stages.run("manual", || docs::build(&root).map(drop));
+    stages.run("storefront", || storefront::check(&root));
     if with_clippy {
         stages.run("clippy", || {
             cargo::prepare_kafka()?;

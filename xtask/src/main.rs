@@ -10,6 +10,7 @@ mod cluster;
 mod command;
 mod conda;
 mod delivery;
+mod docs;
 mod down;
 mod folder;
 mod generate;
@@ -26,6 +27,7 @@ mod released;
 mod search_path;
 mod soak;
 mod stages;
+mod storefront;
 mod target;
 mod test;
 mod up;
@@ -40,7 +42,7 @@ use rustix::fs::Mode;
 /// Exit code for arguments that are not understood.
 const USAGE_ERROR: u8 = 2;
 
-const VERBS: [Verb; 11] = [
+const VERBS: [Verb; 12] = [
     up::VERB,
     down::VERB,
     generate::VERB,
@@ -48,6 +50,7 @@ const VERBS: [Verb; 11] = [
     bench::VERB,
     soak::VERB,
     lint::VERB,
+    docs::VERB,
     build_images::VERB,
     kubectl::VERB,
     zone::VERB,

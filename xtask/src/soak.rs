@@ -1,5 +1,6 @@
 //! `cargo xtask soak NAME`: runs the tests for which `test` has no time, and tests with larger numbers.
 
+mod catalog;
 mod clusters;
 mod coverage;
 mod laptop;
@@ -10,18 +11,18 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use lexopt::{Arg, Error, Parser};
 
+use self::catalog::{LIVE, RESHARD, SIMULATOR, SOAKS, UPGRADE};
 pub(crate) use self::coverage::every_live_test_runs;
 pub(crate) use self::variants::is_variant;
 use crate::arguments::{Help, Verb, choose};
 use crate::cargo::Profile;
-use crate::cluster::{Layout, packages};
+use crate::cluster::Layout;
 use crate::progress::Progress;
 use crate::stages::Stages;
 use crate::test::{
-    AT_ONCE, Job, Needs, Pool, Priority, Programs, Report, disruptions_of_broker, runs_alone,
-    with_kubeconfig, with_services,
+    Job, Needs, Pool, Priority, Programs, Report, runs_alone, with_kubeconfig, with_services,
 };
-use crate::{api, bench, cache, cargo, conda, delivery, released, up, workspace};
+use crate::{api, cache, delivery, released, storefront, up, workspace};
 
 /// For one test. The longest ones take some hours.
 const LIMIT: Duration = Duration::from_hours(12);
@@ -75,6 +76,7 @@ pub(crate) const VERB: Verb = Verb {
             ),
             ("laptop", "The Dockerfile with buildah, and xtask for macOS"),
             ("logs", "Logs and traces, with the collector and OpenSearch"),
+            ("manual", "The commands of the tutorial and of the guides"),
             (
                 "monitoring",
                 "Every panel and every alert of the chart, with Prometheus",
@@ -105,6 +107,10 @@ pub(crate) const VERB: Verb = Verb {
             ),
             ("speed", "The operator's times, with optimised images"),
             (
+                "storefront",
+                "examples/storefront in Chromium, with releases, a cut zone and half an hour of load",
+            ),
+            (
                 "upgrade",
                 "An upgrade from each released commit while the shop is in use",
             ),
@@ -123,6 +129,7 @@ pub(crate) const VERB: Verb = Verb {
             Kind::Cache => cache::soak(),
             Kind::Clusters => clusters::soak(&cases),
             Kind::Laptop => laptop::soak(),
+            Kind::Storefront => storefront::soak(),
             Kind::Tests(soak) => run(soak, "", soak.prepare),
             Kind::Upgrade => upgrade(&cases),
         }?)
@@ -164,6 +171,7 @@ enum Kind {
     Cache,
     Clusters,
     Laptop,
+    Storefront,
     Tests(&'static Soak),
     Upgrade,
 }
@@ -185,221 +193,6 @@ struct Soak {
 }
 
 type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
-
-const SOAKS: [(&str, Kind); 23] = [
-    ("api", Kind::Api),
-    ("brokers", Kind::Tests(&BROKERS)),
-    ("cache", Kind::Cache),
-    ("cache-faults", Kind::Tests(&CACHE_FAULTS)),
-    ("clusters", Kind::Clusters),
-    ("complete", Kind::Tests(&COMPLETE)),
-    ("database", Kind::Tests(&DATABASE)),
-    ("delivery", Kind::Tests(&DELIVERY)),
-    ("documents", Kind::Tests(&DOCUMENTS)),
-    ("environments", Kind::Tests(&ENVIRONMENTS)),
-    ("jobs", Kind::Tests(&JOBS)),
-    ("laptop", Kind::Laptop),
-    ("logs", Kind::Tests(&LOGS)),
-    ("monitoring", Kind::Tests(&MONITORING)),
-    ("outages", Kind::Tests(&OUTAGES)),
-    ("plans", Kind::Tests(&PLANS)),
-    ("releases", Kind::Tests(&RELEASES)),
-    ("reshard", Kind::Tests(&RESHARD)),
-    ("schema", Kind::Tests(&SCHEMA)),
-    ("simulator", Kind::Tests(&SIMULATOR)),
-    ("speed", Kind::Tests(&SPEED)),
-    ("upgrade", Kind::Upgrade),
-    ("variants", Kind::Tests(&VARIANTS)),
-];
-
-const LIVE: Soak = Soak {
-    priority: Priority::Shared,
-    at_once: 1,
-    needs: Needs::Cluster,
-    tests: &[],
-    variables: &[],
-    prepare: |_, _| Ok(Vec::new()),
-    images: Some(Profile::Dev),
-};
-
-const BROKERS: Soak = Soak {
-    tests: &[
-        "alone::brokers::",
-        "stories::external_broker::",
-        "stories::kafka::twenty_releases_",
-        "stories::own_consumers::",
-    ],
-    // The stories mostly wait for idle workers.
-    at_once: 3,
-    ..LIVE
-};
-
-const CACHE_FAULTS: Soak = Soak {
-    tests: &["alone::caches::"],
-    ..LIVE
-};
-
-const COMPLETE: Soak = Soak {
-    tests: &[
-        "stories::at_rest::",
-        "stories::cache::",
-        "stories::edited_fields::",
-        "stories::manifests::",
-    ],
-    variables: &[
-        ("ORLOP_ALL_FIELDS", "true"),
-        ("ORLOP_EDITS_PER_FIELD", "1000000"),
-        ("ORLOP_EDITS_PER_WRITE", "1"),
-        ("ORLOP_OBJECTS_PER_KIND", "1000000"),
-        ("ORLOP_REST_SECS", "600"),
-    ],
-    ..LIVE
-};
-
-const DATABASE: Soak = Soak {
-    tests: &["alone::databases::"],
-    prepare: |_, progress| {
-        let (root, packages) = (workspace::root(), ["seaweedfs=4.18"]);
-        let folder = conda::install(&root, "seaweedfs", &packages, progress, |_| Ok(()))?;
-        let program = folder.join("bin/weed").display().to_string();
-        Ok(vec![("ORLOP_SEAWEEDFS".to_owned(), program)])
-    },
-    ..LIVE
-};
-
-const DELIVERY: Soak = Soak {
-    tests: &["stories::delivery::"],
-    prepare: delivery::prepare_soak,
-    ..LIVE
-};
-
-const DOCUMENTS: Soak = Soak {
-    tests: &["alone::documents::"],
-    ..DATABASE
-};
-
-const ENVIRONMENTS: Soak = Soak {
-    tests: &["alone::environments::"],
-    ..LIVE
-};
-
-const JOBS: Soak = Soak {
-    needs: Needs::Services,
-    tests: &[
-        "runtime-services/worker/broker::disruptions::",
-        "runtime-services/api/events::",
-    ],
-    variables: &[
-        ("ORLOP_TEST_JOBS", "100000"),
-        ("ORLOP_TEST_WORKER_KILLS", "100"),
-        ("ORLOP_TEST_BROKER_RESTARTS", "20"),
-        ("ORLOP_TEST_ALARMS", "10"),
-        ("ORLOP_TEST_HANDLER_ABSENCES", "10"),
-        ("ORLOP_TEST_KILLS", "100"),
-        ("ORLOP_TEST_OUTAGE_SECS", "10"),
-    ],
-    prepare: |layout, _| Ok(disruptions_of_broker(layout)),
-    ..LIVE
-};
-
-const LOGS: Soak = Soak {
-    tests: &["stories::logs::"],
-    prepare: delivery::prepare_logs,
-    ..LIVE
-};
-
-const MONITORING: Soak = Soak {
-    tests: &["alone::monitoring::"],
-    prepare: |_, progress| {
-        packages::ensure(&[("prometheus", "/usr/bin/prometheus")], progress)?;
-        Ok(Vec::new())
-    },
-    ..LIVE
-};
-
-const OUTAGES: Soak = Soak {
-    tests: &[
-        "alone::lost_zone::",
-        "alone::unreachable_api_server::",
-        "stories::outage::",
-    ],
-    variables: &[("ORLOP_OUTAGE_SECS", "60")],
-    ..LIVE
-};
-
-const PLANS: Soak = Soak {
-    tests: &["stories::plans::"],
-    ..LIVE
-};
-
-const RELEASES: Soak = Soak {
-    tests: &[
-        "alone::killed_operator::",
-        "stories::releases::resizing::",
-        "stories::releases::workers::",
-    ],
-    variables: &[
-        ("ORLOP_KILLED_RELEASES", "20"),
-        ("ORLOP_RESIZED_RELEASES", "10"),
-        ("ORLOP_WORKER_RELEASES", "50"),
-    ],
-    ..LIVE
-};
-
-const RESHARD: Soak = Soak {
-    tests: &["alone::resharding::"],
-    // The operator that is killed runs on this machine, beside the unoptimised tests.
-    prepare: |_, progress| {
-        let operator = [("orlop-controller", "orlop-operator")];
-        progress.step("compile the operator", || {
-            cargo::build(&workspace::root(), &operator, Profile::Dev)
-        })?;
-        let rows = bench::results::start("reshard")?.display().to_string();
-        Ok(vec![(bench::results::ROWS.to_owned(), rows)])
-    },
-    images: Some(Profile::Release),
-    priority: Priority::Highest,
-    ..LIVE
-};
-
-const SCHEMA: Soak = Soak {
-    needs: Needs::Nothing,
-    tests: &["operator/schema/orlop_schema::corpus::tests::validation_"],
-    variables: &[("ORLOP_ALL_FIELDS", "true")],
-    images: None,
-    ..LIVE
-};
-
-const SIMULATOR: Soak = Soak {
-    needs: Needs::Nothing,
-    tests: &[
-        "operator/plan/cache::",
-        "operator/plan/scaler::",
-        "operator/plan/simulator::",
-        "operator/plan/worker_pool::",
-    ],
-    variables: &[("ORLOP_SIM_SEEDS", "100000")],
-    images: None,
-    ..LIVE
-};
-
-const SPEED: Soak = Soak {
-    tests: &["alone::many_applications::"],
-    variables: &[("ORLOP_PASS_MILLIS_MAX", "5")],
-    images: Some(Profile::Release),
-    ..LIVE
-};
-
-const UPGRADE: Soak = Soak {
-    tests: &["alone::upgrade::"],
-    ..LIVE
-};
-
-const VARIANTS: Soak = Soak {
-    tests: variants::VARIANTS,
-    at_once: AT_ONCE,
-    ..LIVE
-};
 
 /// Runs the tests of `bench reshard`, after an installation if `images` has a profile.
 pub(crate) fn reshard(images: Option<Profile>) -> Result<()> {

@@ -44,7 +44,7 @@ pub(crate) const VERB: Verb = Verb {
             ("-f, --values FILE", "A file with values of the chart"),
             (
                 "--like CONDITION",
-                "Let the local Kubernetes imitate another cluster; see docs/local-cluster.md",
+                "Let the local Kubernetes imitate another cluster; see docs/reference/local-cluster.md",
             ),
             ("--cluster-only", "Only start the local Kubernetes"),
             ("--compile-only", "Only compile the local Kubernetes"),
@@ -56,6 +56,9 @@ pub(crate) const VERB: Verb = Verb {
     }),
     run: |parser| Ok(run(&parse(parser)?)?),
 };
+
+/// The smallest example.
+const HELLO: &str = "examples/hello";
 
 struct Args {
     example: PathBuf,
@@ -137,7 +140,7 @@ fn store(context: &str, registry: Option<String>) -> Result<Store, Error> {
 fn run(args: &Args) -> anyhow::Result<()> {
     ensure!(
         cfg!(target_os = "linux") || args.other_cluster.is_some(),
-        "the local Kubernetes needs Linux; use `--context kind-kind`, see docs/install.md"
+        "the local Kubernetes needs Linux; use `--context kind-kind`, see docs/guides/install.md"
     );
     let layout = Layout::of_this_checkout();
     let progress = Progress::new();
@@ -157,7 +160,7 @@ fn run(args: &Args) -> anyhow::Result<()> {
     let result = match &args.other_cluster {
         None => local(
             &example,
-            &Selection::For(manifests),
+            &Selection::local(&manifests),
             args.profile,
             &args.values,
         )?,
@@ -170,8 +173,21 @@ fn run(args: &Args) -> anyhow::Result<()> {
 /// Starts the local Kubernetes and installs Orlop and the smallest example. All images are available, so
 /// that tests can use each of them.
 pub(crate) fn with_smallest_example(profile: Profile) -> anyhow::Result<()> {
-    let example = Example::read(&workspace::root().join("examples/hello"))?;
-    local(&example, &Selection::All, profile, &Values::new()).map(drop)
+    with_hello(&Selection::All, profile)
+}
+
+/// The same, with only the images that these manifests need.
+pub(crate) fn with_images_of(manifests: &str) -> anyhow::Result<()> {
+    let hello = Example::read(&workspace::root().join(HELLO))?;
+    with_hello(
+        &Selection::local(&format!("{}\n{manifests}", hello.manifests())),
+        Profile::Dev,
+    )
+}
+
+fn with_hello(selection: &Selection, profile: Profile) -> anyhow::Result<()> {
+    let example = Example::read(&workspace::root().join(HELLO))?;
+    local(&example, selection, profile, &Values::new()).map(drop)
 }
 
 fn local(

@@ -25,6 +25,7 @@ pub(super) struct Definition {
     pub(super) files: Vec<File>,
     pub(super) binaries: Vec<Binary>,
     pub(super) libraries: Vec<Libraries>,
+    pub(super) build: Option<Build>,
     pub(super) user: u32,
     pub(super) entrypoint: Vec<String>,
     /// Environment variables, as `NAME=value`.
@@ -72,6 +73,18 @@ pub(super) enum Manager {
     Conda,
     Maven,
     Npm,
+}
+
+/// Files that a command makes from the sources of an example, as the first stage of its Dockerfile does.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Build {
+    /// The folder in which the command runs. Relative or absolute as in a [`File`].
+    pub(super) from: PathBuf,
+    /// For `sh`, with Node and Python in its path. It fills the folder `$OUTPUT`, which becomes `/app`.
+    pub(super) command: String,
+    /// The files and folders whose change repeats the command, relative to `from`.
+    pub(super) inputs: Vec<PathBuf>,
 }
 
 /// Reads the definitions of all images below `directory`, sorted by name.
@@ -142,6 +155,7 @@ struct Own {
     binaries: Vec<Binary>,
     #[serde(default)]
     libraries: Vec<Libraries>,
+    build: Option<Build>,
     entrypoint: Vec<String>,
     #[serde(default)]
     env: BTreeMap<String, String>,
@@ -167,6 +181,7 @@ fn complete(
         files,
         binaries,
         mut libraries,
+        build,
         entrypoint,
         env,
         stop_signal,
@@ -203,6 +218,10 @@ fn complete(
         files,
         binaries,
         libraries,
+        build: build.map(|it| Build {
+            from: directory.join(&it.from),
+            ..it
+        }),
         user: common.user,
         entrypoint,
         env: env
@@ -326,6 +345,7 @@ pub(super) mod tests {
                 "orlop-fixture-celery",
                 "orlop-fixture-jobs",
                 "orlop-fixture-mailer",
+                "orlop-fixture-miniflux",
                 "orlop-fixture-mongodb",
                 "orlop-fixture-page",
                 "orlop-fixture-revision",
@@ -338,6 +358,12 @@ pub(super) mod tests {
                 "orlop-rabbitmq",
                 "orlop-valkey",
                 "orlop-worker",
+                "storefront-cart",
+                "storefront-recommendations",
+                "storefront-reviews",
+                "storefront-reviews-next",
+                "storefront-web",
+                "storefront-web-next",
             ]
         );
         for image in &images {

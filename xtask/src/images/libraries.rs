@@ -126,7 +126,7 @@ pub(super) fn files(libraries: &Libraries, store: &Path, progress: Progress) -> 
 }
 
 /// The files of a folder and of its subfolders, with their paths below `to`.
-fn below(folder: &Path, to: &Path) -> Result<Vec<File>> {
+pub(super) fn below(folder: &Path, to: &Path) -> Result<Vec<File>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder)? {
         let entry = entry?;

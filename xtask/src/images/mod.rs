@@ -11,6 +11,7 @@ mod apt;
 mod architecture;
 mod archive;
 mod base;
+mod build;
 mod debian;
 mod definition;
 mod deliver;
@@ -34,7 +35,7 @@ pub(crate) use deliver::deliver;
 pub(crate) use engine::{
     Engine, MICROMAMBA_IMAGE_VARIABLE, RUST_IMAGE_VARIABLE, build_in_container,
 };
-pub(crate) use selection::{Selection, of_operator};
+pub(crate) use selection::{LOCAL_MONGODB, Selection, of_operator};
 
 /// The registry in the names of images in manifests and in the local cluster.
 pub(crate) const LOCAL_REGISTRY: &str = "orlop.dev";
@@ -120,6 +121,10 @@ pub(crate) fn build_into(
                 .files
                 .extend(libraries::files(listed, store, progress)?);
         }
+        if let Some(build) = &definition.build {
+            let files = build::files(&definition.name, build, store, progress)?;
+            definition.files.extend(files);
+        }
     }
 
     let (programs, ()) = both(
@@ -160,7 +165,8 @@ pub(crate) fn names(root: &Path, selection: &Selection, also: &[&str]) -> Result
 
 /// Creates the layers of Debian packages for all images. Most of the time is spent waiting for the mirror.
 pub(crate) fn prepare(root: &Path, progress: Progress) -> Result<()> {
-    let definitions = definition::read_all(&root.join(DEFINITIONS))?;
+    let mut definitions = definition::read_all(&root.join(DEFINITIONS))?;
+    definitions.retain(|it| Selection::All.includes(it, &[]));
     base::prepare(&definitions, &root.join("target/images"), progress)
 }
 

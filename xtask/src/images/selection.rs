@@ -23,8 +23,12 @@ const OF_OPERATOR: [(&str, &[&str]); 11] = [
 /// The images for these words take long to build or need more tools, and most applications do not use them.
 const ONLY_WHEN_USED: [&str; 2] = ["kafka", "mongodb"];
 
+/// Replaces the official image of MongoDB in the local cluster, which may have no internet.
+pub(crate) const LOCAL_MONGODB: &str = "orlop-fixture-mongodb";
+
 #[derive(Clone, Debug)]
 pub(crate) enum Selection {
+    /// All images except those that are built from the sources of an example, which takes minutes.
     All,
     /// Exactly these images.
     Named(Vec<String>),
@@ -33,9 +37,7 @@ pub(crate) enum Selection {
     /// All images that the operator uses except those for Kafka and MongoDB, and those of the manifests.
     OperatorAnd(String),
     /// All images that the operator uses, of an older version. They also get this tag.
-    Released {
-        tag: String,
-    },
+    Released { tag: String },
 }
 
 /// Names of the images that the operator uses.
@@ -44,6 +46,13 @@ pub(crate) fn of_operator() -> impl Iterator<Item = &'static str> {
 }
 
 impl Selection {
+    /// The images that these manifests need in the local cluster.
+    pub(crate) fn local(manifests: &str) -> Self {
+        let has_mongodb = words_of(manifests).contains("mongodb");
+        let mongodb = has_mongodb.then(|| format!("\n{LOCAL_REGISTRY}/fixture-mongodb:8.0"));
+        Self::For(manifests.to_owned() + &mongodb.unwrap_or_default())
+    }
+
     /// Every image that the chart names.
     pub(crate) fn of_chart() -> Self {
         Self::OperatorAnd(ONLY_WHEN_USED.join(" "))
@@ -52,7 +61,7 @@ impl Selection {
     /// Images that were built earlier stay selected: applications in the cluster may use them.
     pub(super) fn includes(&self, definition: &Definition, earlier: &[Image]) -> bool {
         let manifests = match self {
-            Self::All => return true,
+            Self::All => return definition.build.is_none(),
             Self::Named(names) => return names.contains(&definition.name),
             Self::Released { .. } => return of_operator().any(|name| name == definition.name),
             Self::For(manifests) | Self::OperatorAnd(manifests) => manifests,

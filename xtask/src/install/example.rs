@@ -13,9 +13,9 @@ use crate::images::{Image, LOCAL_REGISTRY};
 use crate::progress::Progress;
 use crate::target::Target;
 
-/// Data services and the components that wait for them need about a minute. The rest is for slow
-/// registries.
-const READY_LIMIT: Duration = Duration::from_mins(5);
+/// Data services and the components that wait for them need about a minute, and the five of the storefront
+/// three minutes on two cores. The rest is for slow registries.
+const READY_LIMIT: Duration = Duration::from_mins(10);
 const KUBECTL_LIMIT: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
@@ -184,7 +184,12 @@ impl Application {
             ));
         };
         Ok(match target {
-            Target::Local { .. } => format!("{name}: curl {}", url(ip, port)),
+            // Browsers allow secure cookies and service workers only with HTTPS or on `localhost`.
+            Target::Local { .. } => format!(
+                "{name}: curl {}\n{name} in a browser, at http://localhost:8080/: \
+                 cargo xtask kubectl -n {namespace} port-forward {service} 8080:{port}",
+                url(ip, port)
+            ),
             Target::Context { name: context, .. } => format!(
                 "{name}: kubectl --context {context} -n {namespace} port-forward {service} 8080:{port} \
                  & sleep 1; curl http://localhost:8080/"

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use super::NAMESPACE;
 use super::tools::Tools;
 use crate::command;
+use crate::images::LOCAL_MONGODB;
 use crate::images::{self, Image, LOCAL_REGISTRY};
 use crate::progress::Progress;
 
@@ -104,6 +105,9 @@ impl<'a> Release<'a> {
                 // An unoptimised operator needs several times the processor time. With the chart's
                 // request, pods that start beside it would delay its passes by seconds.
                 own["resources"] = json!({ "requests": { "cpu": "300m" } });
+                if let Some(image) = images.iter().find(|it| it.name == LOCAL_MONGODB) {
+                    own["images"]["mongodb"] = image.reference(registry).into();
+                }
             }
             command::output_with_input(&mut helm, &own.to_string(), HELM_LIMIT)
         })?;

@@ -35,7 +35,7 @@ fn selectors(soaks: &[String]) -> Vec<&'static str> {
         .filter(|(name, _)| soaks.iter().any(|it| it == name));
     let soaks = named.filter_map(|(_, kind)| -> Option<&Soak> {
         match kind {
-            Kind::Api | Kind::Cache | Kind::Laptop => None,
+            Kind::Api | Kind::Cache | Kind::Laptop | Kind::Storefront => None,
             Kind::Tests(soak) => Some(soak),
             Kind::Clusters => Some(&super::clusters::CLUSTERS),
             Kind::Upgrade => Some(&UPGRADE),
@@ -50,7 +50,7 @@ fn problems(plain: &[String], ignored: &[String], selectors: &[&str]) -> Vec<Str
     let left_out = plain.iter().filter(|test| is_variant(test)).chain(ignored);
     let never_run = left_out
         .filter(|test| !selectors.iter().any(|start| test.starts_with(start)))
-        .map(|test| format!("{test} never runs; add it to a soak in xtask/src/soak.rs"));
+        .map(|test| format!("{test} never runs; add it to a soak in xtask/src/soak/catalog.rs"));
     let all = || plain.iter().chain(ignored);
     let unused = selectors
         .iter()

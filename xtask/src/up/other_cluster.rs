@@ -85,7 +85,7 @@ impl OtherCluster {
         let missing: Vec<_> = needed.filter(|name| !search_path::has(name)).collect();
         ensure!(
             missing.is_empty(),
-            "failed to find {} in PATH; docs/install.md lists what to install",
+            "failed to find {} in PATH; docs/guides/install.md lists what to install",
             missing.join(", ")
         );
         Ok(())

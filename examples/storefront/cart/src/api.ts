@@ -1,0 +1,75 @@
+// A client for the REST routes of the API.
+
+import { setTimeout as pause } from 'node:timers/promises';
+import { HttpError, setting, span, traceparent } from 'service-kit';
+
+/** The user with the role `checkout`, which the seed job creates. */
+export const CHECKOUT_EMAIL = 'checkout@shop.example';
+
+/** A pod that was lost with its machine gets requests for almost a minute, so another attempt goes elsewhere. */
+const ATTEMPTS = 4;
+const ATTEMPT_MILLIS = 4000;
+/** An access token is valid for ten minutes. */
+const TOKEN_MILLIS = 8 * 60_000;
+
+export interface Product {
+  id: string;
+  slug: string;
+  name: string;
+  description: string;
+  priceCents: number;
+  shape: string;
+  glaze: string;
+}
+
+/** GET without a body, and otherwise POST. A POST can be sent twice: use a `key` or a unique index. */
+export type Api = <T>(path: string, body?: object, key?: string) => Promise<T>;
+
+export const anonymous: Api = (path, body) => call(path, body, {});
+
+export function signedInAs(email: string, password: string): Api {
+  let token = { value: '', until: 0 };
+  return async (path, body, key) => {
+    if (Date.now() > token.until) {
+      // A refused login is the fault of this service, and must not look like one of its caller.
+      const login = anonymous<{ accessToken: string }>('/auth/login', { email, password }).catch((cause) => {
+        throw new Error(`${email} cannot sign in`, { cause });
+      });
+      token = { value: (await login).accessToken, until: Date.now() + TOKEN_MILLIS };
+    }
+    return call(path, body, {
+      authorization: `Bearer ${token.value}`,
+      ...(key && { 'idempotency-key': key }),
+    });
+  };
+}
+
+/** Turns one status of the API into `undefined`, as in `.catch(unless(404))`. */
+export const unless = (status: number) => (error: unknown) => {
+  if (error instanceof HttpError && error.status === status) return undefined;
+  throw error;
+};
+
+async function call<T>(path: string, body: object | undefined, headers: Record<string, string>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await span('call the API', () => send<T>(path, body, headers));
+    } catch (error) {
+      if (attempt === ATTEMPTS || (error instanceof HttpError && error.status < 500)) throw error;
+      await pause(100 * attempt);
+    }
+  }
+}
+
+async function send<T>(path: string, body: object | undefined, headers: Record<string, string>): Promise<T> {
+  const response = await fetch(`${setting('API_URL')}/api${path}`, {
+    method: body ? 'POST' : 'GET',
+    headers: { 'content-type': 'application/json', ...headers, ...traceparent() },
+    body: JSON.stringify(body),
+    signal: AbortSignal.timeout(ATTEMPT_MILLIS),
+  });
+  if (response.ok) return JSON.parse((await response.text()) || '{}');
+  const problem: { type: string; detail: string } = await response.json();
+  // An earlier attempt with the same key is still running, so a later one gets its result.
+  throw new HttpError(problem.type.endsWith('/key-in-use') ? 503 : response.status, problem.detail);
+}

@@ -1,0 +1,10 @@
+// The cart service: carts, the checkout, and the notices of orders.
+
+import { serve, setting } from 'service-kit';
+import { CHECKOUT_EMAIL, signedInAs } from './api';
+import { cartRoutes } from './cart';
+import { noticeRoutes } from './notices';
+
+const api = signedInAs(CHECKOUT_EMAIL, setting('CHECKOUT_PASSWORD'));
+
+serve(cartRoutes(api), noticeRoutes(api));

@@ -1,0 +1,1 @@
+"""Recommends the products that customers have bought together with another one."""

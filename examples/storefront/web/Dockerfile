@@ -1,0 +1,13 @@
+# In examples/storefront: docker build --file web/Dockerfile --tag storefront-web .
+FROM node:24-slim AS build
+WORKDIR /source
+COPY . .
+RUN npm ci && npm run build --workspace web
+
+FROM node:24-slim
+COPY --from=build /source/web/.next/standalone /app
+COPY --from=build /source/web/.next/static /app/web/.next/static
+COPY --from=build /source/web/public /app/web/public
+ENV HOSTNAME=0.0.0.0
+USER 1000
+CMD ["node", "/app/web/server.js"]

@@ -1,0 +1,21 @@
+import { Link } from '../components/Link';
+import { Page } from '../components/Page';
+import { SignedIn } from '../components/SignedIn';
+
+export default function SignIn() {
+  return (
+    <Page title="Sign in">
+      <h1>Your account</h1>
+      <SignedIn>
+        {() => (
+          <p>
+            You are signed in.{' '}
+            <Link href="/" className="underline">
+              Go to the catalogue
+            </Link>
+          </p>
+        )}
+      </SignedIn>
+    </Page>
+  );
+}

@@ -1,0 +1,241 @@
+//! Which tests each soak runs, and what they need.
+
+use super::{Kind, Soak, variants};
+use crate::cargo::Profile;
+use crate::cluster::packages;
+use crate::test::{AT_ONCE, Needs, Priority, disruptions_of_broker};
+use crate::{bench, cargo, conda, delivery, workspace};
+
+pub(super) const SOAKS: [(&str, Kind); 25] = [
+    ("api", Kind::Api),
+    ("brokers", Kind::Tests(&BROKERS)),
+    ("cache", Kind::Cache),
+    ("cache-faults", Kind::Tests(&CACHE_FAULTS)),
+    ("clusters", Kind::Clusters),
+    ("complete", Kind::Tests(&COMPLETE)),
+    ("database", Kind::Tests(&DATABASE)),
+    ("delivery", Kind::Tests(&DELIVERY)),
+    ("documents", Kind::Tests(&DOCUMENTS)),
+    ("environments", Kind::Tests(&ENVIRONMENTS)),
+    ("jobs", Kind::Tests(&JOBS)),
+    ("laptop", Kind::Laptop),
+    ("logs", Kind::Tests(&LOGS)),
+    ("manual", Kind::Tests(&MANUAL)),
+    ("monitoring", Kind::Tests(&MONITORING)),
+    ("outages", Kind::Tests(&OUTAGES)),
+    ("plans", Kind::Tests(&PLANS)),
+    ("releases", Kind::Tests(&RELEASES)),
+    ("reshard", Kind::Tests(&RESHARD)),
+    ("schema", Kind::Tests(&SCHEMA)),
+    ("simulator", Kind::Tests(&SIMULATOR)),
+    ("speed", Kind::Tests(&SPEED)),
+    ("storefront", Kind::Storefront),
+    ("upgrade", Kind::Upgrade),
+    ("variants", Kind::Tests(&VARIANTS)),
+];
+
+pub(super) const LIVE: Soak = Soak {
+    priority: Priority::Shared,
+    at_once: 1,
+    needs: Needs::Cluster,
+    tests: &[],
+    variables: &[],
+    prepare: |_, _| Ok(Vec::new()),
+    images: Some(Profile::Dev),
+};
+
+const BROKERS: Soak = Soak {
+    tests: &[
+        "alone::brokers::",
+        "stories::external_broker::",
+        "stories::kafka::twenty_releases_",
+        "stories::own_consumers::",
+    ],
+    // The stories mostly wait for idle workers.
+    at_once: 3,
+    ..LIVE
+};
+
+const CACHE_FAULTS: Soak = Soak {
+    tests: &["alone::caches::"],
+    ..LIVE
+};
+
+const COMPLETE: Soak = Soak {
+    tests: &[
+        "stories::at_rest::",
+        "stories::cache::",
+        "stories::edited_fields::",
+        "stories::manifests::",
+    ],
+    variables: &[
+        ("ORLOP_ALL_FIELDS", "true"),
+        ("ORLOP_EDITS_PER_FIELD", "1000000"),
+        ("ORLOP_EDITS_PER_WRITE", "1"),
+        ("ORLOP_OBJECTS_PER_KIND", "1000000"),
+        ("ORLOP_REST_SECS", "600"),
+    ],
+    ..LIVE
+};
+
+const DATABASE: Soak = Soak {
+    tests: &["alone::databases::"],
+    prepare: |_, progress| {
+        let (root, packages) = (workspace::root(), ["seaweedfs=4.18"]);
+        let folder = conda::install(&root, "seaweedfs", &packages, progress, |_| Ok(()))?;
+        let program = folder.join("bin/weed").display().to_string();
+        Ok(vec![("ORLOP_SEAWEEDFS".to_owned(), program)])
+    },
+    ..LIVE
+};
+
+const DELIVERY: Soak = Soak {
+    tests: &["stories::delivery::"],
+    prepare: delivery::prepare_soak,
+    ..LIVE
+};
+
+const DOCUMENTS: Soak = Soak {
+    tests: &["alone::documents::"],
+    ..DATABASE
+};
+
+const ENVIRONMENTS: Soak = Soak {
+    tests: &["alone::environments::"],
+    ..LIVE
+};
+
+const JOBS: Soak = Soak {
+    needs: Needs::Services,
+    tests: &[
+        "runtime-services/worker/broker::disruptions::",
+        "runtime-services/api/events::",
+    ],
+    variables: &[
+        ("ORLOP_TEST_JOBS", "100000"),
+        ("ORLOP_TEST_WORKER_KILLS", "100"),
+        ("ORLOP_TEST_BROKER_RESTARTS", "20"),
+        ("ORLOP_TEST_ALARMS", "10"),
+        ("ORLOP_TEST_HANDLER_ABSENCES", "10"),
+        ("ORLOP_TEST_KILLS", "100"),
+        ("ORLOP_TEST_OUTAGE_SECS", "10"),
+    ],
+    prepare: |layout, _| Ok(disruptions_of_broker(layout)),
+    ..LIVE
+};
+
+const LOGS: Soak = Soak {
+    tests: &["stories::logs::"],
+    prepare: delivery::prepare_logs,
+    ..LIVE
+};
+
+const MANUAL: Soak = Soak {
+    tests: &["stories::manual::"],
+    prepare: |_, progress| {
+        packages::ensure(
+            &[
+                ("curl", "/usr/bin/curl"),
+                ("jq", "/usr/bin/jq"),
+                ("postgresql-client", "/usr/bin/psql"),
+            ],
+            progress,
+        )?;
+        Ok(Vec::new())
+    },
+    at_once: 3,
+    ..LIVE
+};
+
+const MONITORING: Soak = Soak {
+    tests: &["alone::monitoring::"],
+    prepare: |_, progress| {
+        packages::ensure(&[("prometheus", "/usr/bin/prometheus")], progress)?;
+        Ok(Vec::new())
+    },
+    ..LIVE
+};
+
+const OUTAGES: Soak = Soak {
+    tests: &[
+        "alone::lost_zone::",
+        "alone::unreachable_api_server::",
+        "stories::outage::",
+    ],
+    variables: &[("ORLOP_OUTAGE_SECS", "60")],
+    ..LIVE
+};
+
+const PLANS: Soak = Soak {
+    tests: &["stories::plans::"],
+    ..LIVE
+};
+
+const RELEASES: Soak = Soak {
+    tests: &[
+        "alone::killed_operator::",
+        "stories::releases::resizing::",
+        "stories::releases::workers::",
+    ],
+    variables: &[
+        ("ORLOP_KILLED_RELEASES", "20"),
+        ("ORLOP_RESIZED_RELEASES", "10"),
+        ("ORLOP_WORKER_RELEASES", "50"),
+    ],
+    ..LIVE
+};
+
+pub(super) const RESHARD: Soak = Soak {
+    tests: &["alone::resharding::"],
+    // The operator that is killed runs on this machine, beside the unoptimised tests.
+    prepare: |_, progress| {
+        let operator = [("orlop-controller", "orlop-operator")];
+        progress.step("compile the operator", || {
+            cargo::build(&workspace::root(), &operator, Profile::Dev)
+        })?;
+        let rows = bench::results::start("reshard")?.display().to_string();
+        Ok(vec![(bench::results::ROWS.to_owned(), rows)])
+    },
+    images: Some(Profile::Release),
+    priority: Priority::Highest,
+    ..LIVE
+};
+
+const SCHEMA: Soak = Soak {
+    needs: Needs::Nothing,
+    tests: &["operator/schema/orlop_schema::corpus::tests::validation_"],
+    variables: &[("ORLOP_ALL_FIELDS", "true")],
+    images: None,
+    ..LIVE
+};
+
+pub(super) const SIMULATOR: Soak = Soak {
+    needs: Needs::Nothing,
+    tests: &[
+        "operator/plan/cache::",
+        "operator/plan/scaler::",
+        "operator/plan/simulator::",
+        "operator/plan/worker_pool::",
+    ],
+    variables: &[("ORLOP_SIM_SEEDS", "100000")],
+    images: None,
+    ..LIVE
+};
+
+const SPEED: Soak = Soak {
+    tests: &["alone::many_applications::"],
+    variables: &[("ORLOP_PASS_MILLIS_MAX", "5")],
+    images: Some(Profile::Release),
+    ..LIVE
+};
+
+pub(super) const UPGRADE: Soak = Soak {
+    tests: &["alone::upgrade::"],
+    ..LIVE
+};
+
+const VARIANTS: Soak = Soak {
+    tests: variants::VARIANTS,
+    at_once: AT_ONCE,
+    ..LIVE
+};

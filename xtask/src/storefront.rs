@@ -1,0 +1,78 @@
+//! `examples/storefront`: its tools, its checks, and `cargo xtask soak storefront`.
+
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+use std::{env, iter};
+
+use anyhow::Result;
+
+use crate::cluster::{Layout, packages};
+use crate::progress::Progress;
+use crate::{command, conda, delivery, up, workspace};
+
+const EXAMPLE: &str = "examples/storefront";
+const TESTS: &str = "e2e/storefront";
+
+/// The versions in the example's Dockerfiles. Those of Debian 12 are too old.
+const TOOLS: [&str; 3] = ["nodejs=24", "python=3.13", "pip"];
+/// The second builds, with which the tests make releases.
+const NEXT_IMAGES: &str = "orlop.dev/storefront-web:2 orlop.dev/storefront-reviews:2";
+
+const CHECK_LIMIT: Duration = Duration::from_mins(20);
+const SOAK_LIMIT: Duration = Duration::from_hours(2);
+
+/// A script that runs in the folder, with the example's Node and Python.
+pub(crate) fn shell(folder: &Path, script: &str, progress: Progress) -> Result<Command> {
+    let tools = conda::install(
+        &workspace::root(),
+        "storefront-tools",
+        &TOOLS,
+        progress,
+        |_| Ok(()),
+    )?;
+    let path = env::var_os("PATH").unwrap_or_default();
+    let path = env::join_paths(iter::once(tools.join("bin")).chain(env::split_paths(&path)))?;
+    let mut shell = Command::new("sh");
+    shell
+        .args(["-e", "-c", script])
+        .current_dir(folder)
+        .env("PATH", path)
+        .env("NEXT_TELEMETRY_DISABLED", "1");
+    Ok(shell)
+}
+
+/// Lints, type-checks and builds the example, and checks the code of its tests.
+pub(crate) fn check(root: &Path) -> Result<()> {
+    let python = "cd recommendations
+        python3 -m venv .venv
+        .venv/bin/pip install --quiet --requirement requirements-dev.txt
+        .venv/bin/ruff check
+        .venv/bin/ruff format --check
+        .venv/bin/mypy";
+    for (folder, script) in [
+        (EXAMPLE, "npm ci; npm run check; npm run build"),
+        (EXAMPLE, python),
+        (TESTS, "npm ci; npm run check"),
+    ] {
+        // These tools print their findings to standard output, and an error has only the other stream.
+        let script = format!("exec >&2; {script}");
+        command::run(
+            &mut shell(&root.join(folder), &script, Progress::new())?,
+            CHECK_LIMIT,
+        )?;
+    }
+    Ok(())
+}
+
+/// Installs Orlop with the example's images, and runs the tests in `e2e/storefront`.
+pub(crate) fn soak() -> Result<()> {
+    let (layout, progress) = (Layout::of_this_checkout(), Progress::new());
+    let root = layout.source();
+    packages::ensure(&[("chromium", "/usr/bin/chromium")], progress)?;
+    let manifest = std::fs::read_to_string(root.join(EXAMPLE).join("app.yaml"))?;
+    up::with_images_of(&format!("{manifest} {NEXT_IMAGES}"))?;
+    let opentofu = delivery::opentofu(&layout, progress)?;
+    let mut tests = shell(&root.join(TESTS), "npm ci; npx playwright test", progress)?;
+    command::run_visibly(tests.env("ORLOP_OPENTOFU", opentofu), SOAK_LIMIT)
+}
