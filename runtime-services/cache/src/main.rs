@@ -7,7 +7,7 @@
 //! ```
 //!
 //! One thread serves all clients and links, see [`server`]. The main thread serves health and
-//! metrics, and resolves names. `docs/cache-proxy.md` contains the guarantees.
+//! metrics, and resolves names. `docs/reference/cache-proxy.md` contains the guarantees.
 
 mod args;
 mod backend;

@@ -1,7 +1,7 @@
 //! Traces in the format of the W3C Trace Context.
 //!
 //! A span is one line of the log, which the collector of the chart converts. So a program needs no
-//! connection to a collector. `docs/logs.md` describes the fields.
+//! connection to a collector. `docs/guides/logs.md` describes the fields.
 
 use std::{fmt, time::Instant};
 

@@ -10,7 +10,7 @@ use orlop_schema as schema;
 use crate::{argocd, benchmarks, reference, terraform};
 
 /// Folders that only contain generated files. Other files in them are removed.
-const FOLDERS: [&str; 3] = ["crds/yaml", "charts/orlop/files/crds", "docs/reference"];
+const FOLDERS: [&str; 2] = ["crds/yaml", "charts/orlop/files/crds"];
 
 /// Size of a definition as JSON in bytes. `kubectl apply` stores a copy of it in an annotation, and all
 /// annotations of an object have at most 256 KiB.

@@ -29,7 +29,7 @@ fn page(module: &str, folder: &Path) -> anyhow::Result<String> {
     let mut lines = vec![format!(
         "<!-- Written by `cargo xtask gen`; edit the `.tf` files instead. -->\n\
          # Module `{module}`\n\n\
-         {purpose} See [Terraform](../../../docs/terraform.md).\n\n\
+         {purpose} See [Terraform](../../../docs/guides/terraform.md).\n\n\
          | variable | type | default | meaning |\n|---|---|---|---|"
     )];
     for block in blocks(&read("variables.tf")?) {

@@ -24,6 +24,7 @@ mod hello;
 mod kafka;
 mod logs;
 mod manifests;
+mod manual;
 mod name_conflicts;
 mod operation;
 mod operator_rights;

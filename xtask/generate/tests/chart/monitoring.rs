@@ -122,7 +122,7 @@ fn every_metric_of_a_panel_or_an_alert_exists_and_is_documented() {
     }
     // Prometheus adds this metric.
     assert!(used.remove("up"));
-    let manual = read("docs/monitoring.md");
+    let manual = read("docs/guides/monitoring.md");
     for metric in used {
         assert!(exists(metric), "no program has the metric {metric}");
         let histogram = ["_bucket", "_sum", "_count"].map(|it| metric.strip_suffix(it));

@@ -1,4 +1,4 @@
-//! The ways back that `docs/databases.md` describes for lost pods, ConfigMaps and volumes.
+//! The ways back that `docs/guides/databases.md` describes for lost pods, ConfigMaps and volumes.
 
 use anyhow::Result;
 use kube::ResourceExt as _;

@@ -186,9 +186,11 @@ pub(super) struct Tofu<'a> {
 impl<'a> Tofu<'a> {
     async fn new(namespace: &'a TestNamespace, example: &str) -> Result<Self> {
         let scratch = Scratch::new(namespace.name())?;
-        let mut copy = scratch.command("cp");
-        let sources = ["terraform", "charts", "examples"].map(repository);
-        copy.arg("--recursive").args(sources).arg(".");
+        // The other examples can contain large folders of libraries.
+        fs::create_dir(scratch.path("examples"))?;
+        let mut copy = scratch.command("sh");
+        let script = r#"cp -r "$0/terraform" "$0/charts" . && cp -r "$0/examples/environments" "$0/examples/hello" "$0/examples/shop" examples"#;
+        copy.args(["-c", script]).arg(repository("."));
         namespace.cluster.run(copy, "cp", TOFU_WITHIN).await?;
         let folder = format!("terraform/examples/{example}");
         fs::create_dir_all(scratch.path(&folder))?;
