@@ -25,13 +25,14 @@ pub(super) enum Step {
     },
 }
 
-/// What differs from run to run: ids, times, durations, hashes and addresses.
+/// What differs from run to run: ids, times, durations, hashes, addresses and zones.
 const CHANGING: &str = r"(?x)
     [0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}
   | \d{4}-\d\d-\d\dT[\d:.]+Z | \d{8}-\d{6}
   | \b(\d+m)?\d+(\.\d+)?(\x20?m?s|m)\b
   | \b[0-9a-f]{10,}\b
-  | \b\d+(\.\d+){3}\b";
+  | \b\d+(\.\d+){3}\b
+  | \bzone-\d";
 
 pub(super) fn steps(page: &str) -> Result<Vec<Step>> {
     let mut steps = Vec::new();
