@@ -58,12 +58,8 @@ impl ShippedApi {
             let message = "must not be set: the operator was installed without an API image";
             return Err(Invalid::new("spec.api", message));
         }
-        let has_no_broker = |it: &Publish| {
-            let mut alike = api
-                .destinations()
-                .filter(|other| other.topic.is_some() == it.topic.is_some());
-            alike.all(|other| other.broker.is_none())
-        };
+        let has_no_broker =
+            |it: &Publish| super::bindings::broker_for(api, it.topic.is_some()).is_none();
         if api.destinations().any(has_no_broker) {
             let field = "spec.api.types[].events[].publish.broker";
             return Err(Invalid::new(field, "must name one broker, but names none"));

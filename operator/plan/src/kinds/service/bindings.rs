@@ -131,17 +131,18 @@ pub(crate) fn targets(spec: &AppServiceSpec) -> impl Iterator<Item = UseTarget<'
 
 /// Components that the API runtime uses.
 pub(super) fn targets_of_api(api: &Api) -> impl Iterator<Item = UseTarget<'_>> {
-    let broker = |has_topic: bool| {
-        let mut alike = api
-            .destinations()
-            .filter(move |it| it.topic.is_some() == has_topic);
-        alike.find_map(|it| it.broker.as_deref())
-    };
     [UseTarget::Database(&api.database)]
         .into_iter()
         .chain(api.cache.as_deref().map(UseTarget::Cache))
-        .chain(broker(false).map(UseTarget::Broker))
-        .chain(broker(true).map(UseTarget::Kafka))
+        .chain(broker_for(api, false).map(UseTarget::Broker))
+        .chain(broker_for(api, true).map(UseTarget::Kafka))
+}
+
+/// The broker of the API's events with a topic, or of those with a queue. Only one of them has to name it.
+pub(super) fn broker_for(api: &Api, has_topic: bool) -> Option<&str> {
+    api.destinations()
+        .filter(|it| it.topic.is_some() == has_topic)
+        .find_map(|it| it.broker.as_deref())
 }
 
 fn of_api(api: &Api) -> Vec<EnvVar> {
