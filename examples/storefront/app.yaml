@@ -141,8 +141,9 @@ spec:
       image: orlop.dev/storefront-web:1
       port: 3000
       uses: [{ name: api }]
+      # With a short limit, a busy node would make all replicas unready at once.
       probes: &probes
-        readiness: { httpGet: { path: /healthz }, timeoutSeconds: 10 } # slow is better than none
+        readiness: { httpGet: { path: /healthz }, timeoutSeconds: 10 }
       resources:
         requests: { cpu: 100m, memory: 128Mi }
         limits: { memory: 512Mi }

@@ -12,14 +12,11 @@ const ATTEMPT_MILLIS = 4000;
 /** An access token is valid for ten minutes. */
 const TOKEN_MILLIS = 8 * 60_000;
 
+/** The fields that this service reads. It passes the others on to the browser. */
 export interface Product {
   id: string;
-  slug: string;
   name: string;
-  description: string;
   priceCents: number;
-  shape: string;
-  glaze: string;
 }
 
 /** GET without a body, and otherwise POST. A POST can be sent twice: use a `key` or a unique index. */
