@@ -330,14 +330,25 @@ pub struct HttpCheck {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 256))]
     pub body: Option<String>,
+    /// Time after which a missing answer counts as a bad one. The other checks of the service wait
+    /// that long for their next turn. Default: 3s.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-kubernetes-validations" = rules::duration_between("3s", "30s")))]
+    pub timeout: Option<Duration>,
 }
 
 impl HttpCheck {
     pub const DEFAULT_STATUS: i32 = 200;
+    pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(3);
 
     #[must_use]
     pub fn status(&self) -> i32 {
         self.status.unwrap_or(Self::DEFAULT_STATUS)
+    }
+
+    #[must_use]
+    pub fn timeout(&self) -> Duration {
+        self.timeout.unwrap_or(Self::DEFAULT_TIMEOUT)
     }
 }
 

@@ -649,6 +649,13 @@ spec:
                                     maximum: 599.0
                                     minimum: 100.0
                                     type: integer
+                                  timeout:
+                                    maxLength: 32
+                                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: must be at least 3s and at most 30s
+                                      rule: duration(self) >= duration('3s') && duration(self) <= duration('30s')
                                 required:
                                 - path
                                 type: object
@@ -5179,6 +5186,16 @@ spec:
                                     maximum: 599.0
                                     minimum: 100.0
                                     type: integer
+                                  timeout:
+                                    description: |-
+                                      Time after which a missing answer counts as a bad one. The other checks of the service wait
+                                      that long for their next turn. Default: 3s.
+                                    maxLength: 32
+                                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: must be at least 3s and at most 30s
+                                      rule: duration(self) >= duration('3s') && duration(self) <= duration('30s')
                                 required:
                                 - path
                                 type: object

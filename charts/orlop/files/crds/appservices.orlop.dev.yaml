@@ -1801,6 +1801,16 @@ spec:
                               maximum: 599.0
                               minimum: 100.0
                               type: integer
+                            timeout:
+                              description: |-
+                                Time after which a missing answer counts as a bad one. The other checks of the service wait
+                                that long for their next turn. Default: 3s.
+                              maxLength: 32
+                              pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be at least 3s and at most 30s
+                                rule: duration(self) >= duration('3s') && duration(self) <= duration('30s')
                           required:
                           - path
                           type: object

@@ -14,7 +14,7 @@ use tokio::time::timeout;
 
 use crate::{http_client::Connection, pollers::Poll};
 
-/// Deadline of one check. A slower answer of a revision is a bad one.
+/// Deadline of the checks that declare none.
 const DEADLINE: Duration = Duration::from_secs(3);
 /// Deadline of a connection. It allows for one lost packet, which Linux repeats after 1 s. It is
 /// shorter than [`DEADLINE`], so that dropped packets do not look like a slow revision.
@@ -27,8 +27,8 @@ const QUOTE_CHARS: usize = 120;
 impl Poll for ChecksSource {
     /// A release waits for the first results.
     const INTERVAL: Duration = Duration::from_millis(250);
-    /// Longer than the timeout of a single check.
-    const TIMEOUT: Duration = Duration::from_secs(5);
+    /// Longer than the longest `timeout` that a check may declare.
+    const TIMEOUT: Duration = Duration::from_secs(35);
     /// Results stay known when the release adds another check.
     const KEEPS_SNAPSHOT: bool = true;
 
@@ -49,19 +49,24 @@ async fn run(source: &ChecksSource, earlier: &CheckResults) -> CheckResults {
 
 /// Makes one check.
 async fn check(request: &CheckRequest) -> Result<(), CheckFailure> {
-    let late = || format!("no answer within {} s", DEADLINE.as_secs());
+    let deadline = match request.target {
+        CheckTarget::Http { timeout, .. } => timeout,
+        _ => DEADLINE,
+    };
+    let late = || format!("no answer within {} s", deadline.as_secs_f32());
     let bad = |_| CheckFailure::Bad(late());
     match &request.target {
         CheckTarget::Connect { address, times } => {
-            let reached = timeout(DEADLINE, reach(address, *times));
+            let reached = timeout(deadline, reach(address, *times));
             reached.await.map_err(bad)?
         }
         CheckTarget::Http {
             address,
             status,
             body,
+            ..
         } => {
-            let answered = timeout(DEADLINE, http(address, *status, body.as_deref()));
+            let answered = timeout(deadline, http(address, *status, body.as_deref()));
             answered.await.map_err(bad)?
         }
         CheckTarget::Prometheus {
@@ -70,7 +75,7 @@ async fn check(request: &CheckRequest) -> Result<(), CheckFailure> {
             min,
             max,
         } => {
-            let number = timeout(DEADLINE, prometheus(url, query)).await;
+            let number = timeout(deadline, prometheus(url, query)).await;
             let number = number.map_err(|_| CheckFailure::Unreachable(late()))??;
             within(number, min.as_deref(), max.as_deref()).map_err(CheckFailure::Bad)
         }
@@ -331,6 +336,24 @@ mod tests {
                 "GET / gives an answer without 'ready'".to_owned()
             ))
         );
+    }
+
+    #[tokio::test]
+    async fn an_http_check_waits_as_long_as_it_declares() {
+        let silent = listen().await;
+        let request = CheckRequest {
+            name: "home".to_owned(),
+            since: Timestamp::UNIX_EPOCH,
+            interval: Duration::from_secs(1),
+            target: CheckTarget::Http {
+                address: address(&silent),
+                status: 200,
+                body: None,
+                timeout: Duration::from_millis(500),
+            },
+        };
+        let late = CheckFailure::Bad("no answer within 0.5 s".to_owned());
+        assert_eq!(check(&request).await, Err(late));
     }
 
     #[test]

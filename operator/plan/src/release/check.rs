@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, net::IpAddr, time::Duration};
 
 use jiff::{SignedDuration, Timestamp};
-use orlop_crds::release::{Check, HttpCheck, PrometheusCheck};
+use orlop_crds::release::{Check, PrometheusCheck};
 
 pub use super::messages::unverified;
 
@@ -39,6 +39,8 @@ pub enum CheckTarget {
         status: u16,
         /// Text that the response must contain.
         body: Option<String>,
+        /// A slower answer is a bad one.
+        timeout: Duration,
     },
     /// Sends an instant query, whose result must be one number from `min` to `max`.
     Prometheus {
@@ -178,21 +180,15 @@ pub(crate) fn request_for(
     since: Timestamp,
 ) -> Option<CheckRequest> {
     let target = match (&check.http, &check.prometheus) {
-        (Some(http), _) => {
-            let HttpCheck {
-                path,
-                status: _,
-                body,
-            } = http;
-            CheckTarget::Http {
-                address: Address {
-                    path: path.clone(),
-                    ..revision_address?
-                },
-                status: u16::try_from(http.status()).ok()?,
-                body: body.clone(),
-            }
-        }
+        (Some(http), _) => CheckTarget::Http {
+            address: Address {
+                path: http.path.clone(),
+                ..revision_address?
+            },
+            status: u16::try_from(http.status()).ok()?,
+            body: http.body.clone(),
+            timeout: Duration::from_millis(http.timeout().as_millis()),
+        },
         (
             None,
             Some(PrometheusCheck {

@@ -101,7 +101,7 @@ spec:
     - {name: smoke, job: {image: smoke, command: [/bin/smoke], args: [--all], timeout: 1m}}
     - name: home
       when: BeforeSwitch
-      http: {path: /health, status: 200, body: fine}
+      http: {path: /health, status: 200, body: fine, timeout: 10s}
       interval: 2s
       count: 5
       failures: 1
