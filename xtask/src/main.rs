@@ -24,6 +24,7 @@ mod parallel;
 mod process_tree;
 mod progress;
 mod released;
+mod script;
 mod search_path;
 mod soak;
 mod stages;

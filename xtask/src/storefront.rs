@@ -1,46 +1,24 @@
-//! `examples/storefront`: its tools, its checks, and `cargo xtask soak storefront`.
+//! `examples/storefront`: its checks, and `cargo xtask soak storefront`.
 
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
-use std::{env, iter};
 
 use anyhow::Result;
 
+use crate::cargo::Profile;
 use crate::cluster::{Layout, packages};
 use crate::progress::Progress;
-use crate::{command, conda, delivery, up, workspace};
+use crate::script::shell;
+use crate::{command, delivery, up};
 
 const EXAMPLE: &str = "examples/storefront";
 const TESTS: &str = "e2e/storefront";
 
-/// The versions in the example's Dockerfiles. Those of Debian 12 are too old.
-const TOOLS: [&str; 3] = ["nodejs=24", "python=3.13", "pip"];
 /// The second builds, with which the tests make releases.
 const NEXT_IMAGES: &str = "orlop.dev/storefront-web:2 orlop.dev/storefront-reviews:2";
 
 const CHECK_LIMIT: Duration = Duration::from_mins(20);
 const SOAK_LIMIT: Duration = Duration::from_hours(2);
-
-/// A script that runs in the folder, with the example's Node and Python.
-pub(crate) fn shell(folder: &Path, script: &str, progress: Progress) -> Result<Command> {
-    let tools = conda::install(
-        &workspace::root(),
-        "storefront-tools",
-        &TOOLS,
-        progress,
-        |_| Ok(()),
-    )?;
-    let path = env::var_os("PATH").unwrap_or_default();
-    let path = env::join_paths(iter::once(tools.join("bin")).chain(env::split_paths(&path)))?;
-    let mut shell = Command::new("sh");
-    shell
-        .args(["-e", "-c", script])
-        .current_dir(folder)
-        .env("PATH", path)
-        .env("NEXT_TELEMETRY_DISABLED", "1");
-    Ok(shell)
-}
 
 /// Lints, type-checks and builds the example, and checks the code of its tests.
 pub(crate) fn check(root: &Path) -> Result<()> {
@@ -71,7 +49,8 @@ pub(crate) fn soak() -> Result<()> {
     let root = layout.source();
     packages::ensure(&[("chromium", "/usr/bin/chromium")], progress)?;
     let manifest = std::fs::read_to_string(root.join(EXAMPLE).join("app.yaml"))?;
-    up::with_images_of(&format!("{manifest} {NEXT_IMAGES}"))?;
+    // The shop and its load share this machine, and unoptimised programs would take most of it.
+    up::with_images_of(&format!("{manifest} {NEXT_IMAGES}"), Profile::Release)?;
     let opentofu = delivery::opentofu(&layout, progress)?;
     let mut tests = shell(&root.join(TESTS), "npm ci; npx playwright test", progress)?;
     command::run_visibly(tests.env("ORLOP_OPENTOFU", opentofu), SOAK_LIMIT)

@@ -177,11 +177,11 @@ pub(crate) fn with_smallest_example(profile: Profile) -> anyhow::Result<()> {
 }
 
 /// The same, with only the images that these manifests need.
-pub(crate) fn with_images_of(manifests: &str) -> anyhow::Result<()> {
+pub(crate) fn with_images_of(manifests: &str, profile: Profile) -> anyhow::Result<()> {
     let hello = Example::read(&workspace::root().join(HELLO))?;
     with_hello(
         &Selection::local(&format!("{}\n{manifests}", hello.manifests())),
-        Profile::Dev,
+        profile,
     )
 }
 

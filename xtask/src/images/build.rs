@@ -10,7 +10,7 @@ use super::definition::{Build, File};
 use super::layer::digest;
 use super::libraries::below;
 use crate::progress::Progress;
-use crate::{command, folder, storefront};
+use crate::{command, folder, script};
 
 /// For the downloads and a production build of Next.js on two busy cores.
 const LIMIT: Duration = Duration::from_mins(20);
@@ -29,7 +29,7 @@ pub(super) fn files(
         folder::create_empty(&results)?;
         let unfinished = results.join("unfinished");
         folder::create_empty(&unfinished)?;
-        let mut shell = storefront::shell(&build.from, &build.command, progress)?;
+        let mut shell = script::shell(&build.from, &build.command, progress)?;
         progress.step(&format!("build {name}"), || {
             command::run(shell.env("OUTPUT", &unfinished), LIMIT)
         })?;

@@ -1,0 +1,33 @@
+//! Shell scripts that build and check the examples, with Node and Python from conda-forge.
+
+use std::path::Path;
+use std::process::Command;
+use std::{env, iter};
+
+use anyhow::Result;
+
+use crate::progress::Progress;
+use crate::{conda, workspace};
+
+/// The versions in the examples' Dockerfiles. Those of Debian 12 are too old.
+const TOOLS: [&str; 3] = ["nodejs=24", "python=3.13", "pip"];
+
+/// A script that runs in the folder, and ends at the first failed command.
+pub(crate) fn shell(folder: &Path, script: &str, progress: Progress) -> Result<Command> {
+    let tools = conda::install(
+        &workspace::root(),
+        "storefront-tools",
+        &TOOLS,
+        progress,
+        |_| Ok(()),
+    )?;
+    let path = env::var_os("PATH").unwrap_or_default();
+    let path = env::join_paths(iter::once(tools.join("bin")).chain(env::split_paths(&path)))?;
+    let mut shell = Command::new("sh");
+    shell
+        .args(["-e", "-c", script])
+        .current_dir(folder)
+        .env("PATH", path)
+        .env("NEXT_TELEMETRY_DISABLED", "1");
+    Ok(shell)
+}
