@@ -20,7 +20,7 @@ test('a cut zone with the primary loses no order, no receipt and no sign-in', as
   await signIn(page);
 
   const customers = await Promise.all(
-    Array.from({ length: CUSTOMERS }, () => new Customer(edge, 5000).signUp()),
+    Array.from({ length: CUSTOMERS }, () => new Customer(edge, { patienceMillis: 5000 }).signUp()),
   );
   const products =
     (await customers[0]?.all<{ id: string }>('products'))?.slice(0, 2).map(({ id }) => id) ?? [];

@@ -11,6 +11,8 @@ export const KUBECONFIG = `${ROOT}/target/cluster/kubeconfig`;
 export const ADMIN = { email: 'admin@shop.example', password: 'password-of-the-tests' };
 
 const WITHIN_MILLIS = 12 * 60_000;
+/** Each call of kubectl takes a fifth of a second of processor time from the shop. */
+const POLLING = { timeout: WITHIN_MILLIS, intervals: [5000] };
 
 /** Runs a program without this machine's proxies, and returns its output. */
 export async function run(program: string, args: string[], cwd = ROOT): Promise<string> {
@@ -42,7 +44,7 @@ export async function waitUntilReady(): Promise<void> {
       ? 'ready'
       : ready.message;
   };
-  await expect.poll(state, { timeout: WITHIN_MILLIS, intervals: [2000] }).toBe('ready');
+  await expect.poll(state, POLLING).toBe('ready');
 }
 
 /** The pod of PostgreSQL's primary, and its node. */
@@ -77,7 +79,7 @@ export async function release(component: 'web' | 'reviews' | 'api'): Promise<voi
     expect(hold).toBeUndefined();
     return activeRevision !== before && !release;
   };
-  await expect.poll(hasEnded, { timeout: WITHIN_MILLIS, intervals: [2000] }).toBe(true);
+  await expect.poll(hasEnded, POLLING).toBe(true);
 }
 
 export function figure(name: string, value: string | number, unit: string): void {

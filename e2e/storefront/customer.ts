@@ -1,7 +1,7 @@
 // A customer without a browser, who sends the requests of the frontend.
 
 import { randomUUID } from 'node:crypto';
-import { type IncomingHttpHeaders, request } from 'node:http';
+import { Agent, type IncomingHttpHeaders, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { expect } from '@playwright/test';
 
@@ -19,13 +19,19 @@ export class Customer {
   private readonly address = `2001:db8:${(customers++).toString(16)}::1`;
   private readonly cookies = new Map<string, string>();
   private token = '';
+  private readonly agent: Agent;
+  private readonly patienceMillis: number;
 
+  /** With `keepAlive`, the customer uses a connection again, as a browser does. */
   constructor(
     private readonly edge: string,
-    private readonly patienceMillis = 15_000,
-  ) {}
+    { patienceMillis = 15_000, keepAlive = false } = {},
+  ) {
+    this.agent = new Agent({ keepAlive });
+    this.patienceMillis = patienceMillis;
+  }
 
-  /** One attempt, on a new connection. */
+  /** One attempt. */
   send(method: string, path: string, body?: unknown, further: object = {}): Promise<Answer> {
     const cookie = path.startsWith('/api/') && [...this.cookies.values()].join('; ');
     const headers = {
@@ -36,13 +42,16 @@ export class Customer {
     };
     const signal = AbortSignal.timeout(this.patienceMillis);
     return new Promise<Answer>((resolve, reject) => {
-      const sent = request({ host: this.edge, method, path, headers, signal, agent: false }, (response) => {
-        for (const [pair = ''] of (response.headers['set-cookie'] ?? []).map((it) => it.split(';'))) {
-          this.cookies.set(pair.split('=')[0] ?? '', pair);
-        }
-        const status = response.statusCode ?? 0;
-        text(response).then((body) => resolve({ status, headers: response.headers, body }), reject);
-      });
+      const sent = request(
+        { host: this.edge, method, path, headers, signal, agent: this.agent },
+        (response) => {
+          for (const [pair = ''] of (response.headers['set-cookie'] ?? []).map((it) => it.split(';'))) {
+            this.cookies.set(pair.split('=')[0] ?? '', pair);
+          }
+          const status = response.statusCode ?? 0;
+          text(response).then((body) => resolve({ status, headers: response.headers, body }), reject);
+        },
+      );
       sent.on('error', reject).end(JSON.stringify(body));
     }).catch((error) => ({ status: 0, headers: {}, body: String(error) }));
   }

@@ -3,6 +3,12 @@ import { test } from '@playwright/test';
 import { ADMIN, figure, KUBECONFIG, NAMESPACE, ROOT, run, waitUntilReady } from './cluster';
 
 test("the example's Terraform starts the shop in production", async () => {
+  // The local DNS asks for 20m, and a busy node would give it too little. kubeadm's asks for 100m.
+  await run(
+    'cluster',
+    'kubectl -n kube-system set resources daemonset/coredns --requests=cpu=100m'.split(' '),
+  );
+  await run('cluster', 'kubectl -n kube-system rollout status daemonset/coredns'.split(' '));
   const copy = test.info().outputPath();
   for (const path of ['terraform/modules', 'examples/storefront/deploy', 'examples/storefront/app.yaml']) {
     await cp(`${ROOT}/${path}`, `${copy}/${path}`, { recursive: true });

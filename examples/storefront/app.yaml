@@ -145,13 +145,13 @@ spec:
       probes: &probes
         readiness: { httpGet: { path: /healthz }, timeoutSeconds: 10 }
       resources:
-        requests: { cpu: 100m, memory: 128Mi }
+        requests: { cpu: 150m, memory: 128Mi }
         limits: { memory: 512Mi }
       release:
-        # On a busy node, the first pages of a new Next.js take longer than a check waits.
-        checks: [{ name: catalogue, http: { path: / }, failures: 15 }]
+        # The first pages of a new Next.js are slow, above all on a busy node.
+        checks: [{ name: catalogue, http: { path: /, timeout: 30s } }]
       routes:
-        - { name: pages, path: /, compress: true, cdn: { ttl: 1m, edgeTtl: 5s } }
+        - { name: pages, path: /, compress: true, cdn: { ttl: 1m, edgeTtl: 30s } }
         # A page that was opened before a release still gets its data and its scripts.
         - { name: data, path: /_next/data, compress: true, keepAssets: 24h }
         - { name: scripts, path: /_next/static, compress: true, keepAssets: 24h, cdn: { ttl: 720h } }
@@ -163,7 +163,7 @@ spec:
       env: [{ name: CHECKOUT_PASSWORD, secretKeyRef: { name: storefront, key: checkout-password } }]
       probes: *probes
       resources: &small
-        requests: { cpu: 50m, memory: 96Mi }
+        requests: { cpu: 80m, memory: 96Mi }
         limits: { memory: 256Mi }
       routes: [{ name: cart, path: /api/cart }]
 
@@ -175,7 +175,13 @@ spec:
       resources: *small
       routes:
         - { name: reviews, path: /api/reviews, rateLimit: { perMinute: 600 } }
-        - { name: module, path: /modules/reviews, compress: true, keepAssets: 24h }
+        - {
+            name: module,
+            path: /modules/reviews,
+            compress: true,
+            keepAssets: 24h,
+            cdn: { ttl: 1m, edgeTtl: 30s },
+          }
 
     - name: recommendations
       image: orlop.dev/storefront-recommendations:1
