@@ -94,6 +94,6 @@ test('a customer browses, orders, writes a review, goes offline and comes back',
     await expect(page.getByText(`Your parcel is on its way to ${address}`)).toBeVisible({ timeout: 3000 });
     await open(page, '/products/coral-planter');
     await expect(page.getByText('€31.50')).toBeVisible({ timeout: 1000 });
-  }).toPass({ timeout: 120_000 });
+  }).toPass({ timeout: 60_000 });
   expect(errors).toEqual([]);
 });

@@ -1,14 +1,12 @@
 import { cp, writeFile } from 'node:fs/promises';
 import { test } from '@playwright/test';
-import { ADMIN, figure, KUBECONFIG, NAMESPACE, ROOT, run, waitUntilReady } from './cluster';
+import { ADMIN, figure, KUBECONFIG, kubectl, NAMESPACE, ROOT, run, waitUntilReady } from './cluster';
 
 test("the example's Terraform starts the shop in production", async () => {
-  // The local DNS asks for 20m, and a busy node would give it too little. kubeadm's asks for 100m.
-  await run(
-    'cluster',
-    'kubectl -n kube-system set resources daemonset/coredns --requests=cpu=100m'.split(' '),
-  );
-  await run('cluster', 'kubectl -n kube-system rollout status daemonset/coredns'.split(' '));
+  // CoreDNS requests only 20m of CPU in the local cluster, which is too little on a busy node. kubeadm gives it 100m.
+  const dns = ['--namespace=kube-system', 'daemonset/coredns'];
+  await kubectl('set', 'resources', ...dns, '--requests=cpu=100m');
+  await kubectl('rollout', 'status', ...dns);
   const copy = test.info().outputPath();
   for (const path of ['terraform/modules', 'examples/storefront/deploy', 'examples/storefront/app.yaml']) {
     await cp(`${ROOT}/${path}`, `${copy}/${path}`, { recursive: true });
