@@ -1,6 +1,7 @@
 //! Hashes of passwords with argon2id, on threads of their own.
 
 use std::{
+    hash::{BuildHasher as _, Hash, RandomState},
     io,
     sync::{
         Arc, Mutex, PoisonError,
@@ -14,7 +15,7 @@ use argon2::{
     password_hash::{PasswordHasher as _, PasswordVerifier as _, phc::PasswordHash},
 };
 use orlop_contract::api::PASSWORD_CHARS;
-use tokio::sync::oneshot;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
 use crate::problem::Problem;
 
@@ -23,13 +24,20 @@ const THREADS: usize = 2;
 /// Maximum number of waiting hashes. One takes about 30 ms, so the last waits for a second or two.
 const WAITING_MAX: usize = 64;
 
+/// Number of lines for [`Passwords::turn`]. One byte of the hash of a key chooses its line.
+const LINES: usize = 256;
+
 type Job = Box<dyn FnOnce() + Send>;
 
-#[derive(Debug)]
-pub(super) struct Passwords(SyncSender<Job>);
+#[derive(Clone, Debug)]
+pub(super) struct Passwords {
+    jobs: SyncSender<Job>,
+    lines: Arc<[Arc<Semaphore>; LINES]>,
+    hasher: RandomState,
+}
 
 impl Passwords {
-    /// The threads end when the result is dropped.
+    /// The threads end when the result and its clones are dropped.
     pub(super) fn start() -> io::Result<Self> {
         let (sender, receiver) = mpsc::sync_channel::<Job>(WAITING_MAX);
         let receiver = Arc::new(Mutex::new(receiver));
@@ -49,7 +57,19 @@ impl Passwords {
                     }
                 })?;
         }
-        Ok(Self(sender))
+        Ok(Self {
+            jobs: sender,
+            lines: Arc::new(std::array::from_fn(|_| Arc::new(Semaphore::new(THREADS)))),
+            hasher: RandomState::new(),
+        })
+    }
+
+    /// Lets only [`THREADS`] callers with the same key, such as a client and a user, go on at a time. A
+    /// burst of guesses waits here, and can be refused before their hashes are computed.
+    pub(super) async fn turn(&self, key: impl Hash) -> Result<OwnedSemaphorePermit, Problem> {
+        let line = self.hasher.hash_one(key).to_le_bytes()[0];
+        let line = Arc::clone(&self.lines[usize::from(line)]);
+        line.acquire_owned().await.map_err(Problem::internal)
     }
 
     /// The defaults of `argon2` are those that OWASP recommends: 19 MiB and two passes.
@@ -89,7 +109,7 @@ impl Passwords {
                 drop(sender.send(work()));
             }
         };
-        let queued = self.0.try_send(Box::new(job));
+        let queued = self.jobs.try_send(Box::new(job));
         queued.map_err(|_| Problem::unavailable("Too many passwords are being checked."))?;
         receiver.await.map_err(Problem::internal)
     }

@@ -8,6 +8,7 @@ use orlop_contract::{
     types::EntityId,
 };
 use serde_json::{Value as Json, json};
+use tracing::Instrument as _;
 use uuid::Uuid;
 
 use super::{
@@ -26,7 +27,7 @@ use crate::{
     problem::Problem,
     request::{Fault, Rejection, body, etag, page::Page},
     selection::{Read, Returns, Selection},
-    store::{Creation, Store, StoreError},
+    store::{Creation, Store, StoreError, accounts::LoginLimits},
     value::Value,
 };
 
@@ -226,8 +227,11 @@ impl Users {
         Ok(self.store().create(&creation).await.map(|_| (user, hash)))
     }
 
-    /// Returns the user and the hash if the password is right. An attempt counts as a failure until
-    /// it has succeeded, so that simultaneous guesses cannot pass the limit.
+    /// Returns the user and the hash if the password is right.
+    ///
+    /// The limits are checked before the hash, which is expensive, and again after it, so that
+    /// simultaneous guesses cannot pass them. Only a wrong password counts: a program may log in many
+    /// times at once.
     async fn verify(
         &self,
         user: Option<Uuid>,
@@ -236,22 +240,30 @@ impl Users {
         client: Client,
     ) -> Result<(Uuid, String), Problem> {
         let name = etag::fingerprint(name.as_bytes());
-        let counters = [client.to_string(), format!("{client} {name}"), name];
-        for (counter, max) in counters.iter().zip(FAILURES_MAX) {
-            let (failures, wait) = self.store().count_failure(counter).await?;
-            if failures > max {
-                return Err(Problem::too_many("Too many logins have failed.", wait));
-            }
-        }
+        let limits = LoginLimits {
+            counters: vec![client.to_string(), format!("{client} {name}"), name],
+            maxima: FAILURES_MAX.to_vec(),
+        };
+        refuse_during(self.store().login_wait(&limits).await?)?;
+        let turn = self.passwords.turn(&limits.counters).await?;
+        // The logins before this one may have reached a limit.
+        refuse_during(self.store().login_wait(&limits).await?)?;
         let hash = match user {
             Some(user) => self.store().password(user).await?,
             None => None,
         };
-        let is_right = self.passwords.verify(password, hash.as_deref()).await;
-        if !matches!(is_right, Ok(false)) {
-            self.store().take_back_failure(&counters).await?;
-        }
-        if let (true, Some(found)) = (is_right?, user.zip(hash)) {
+        let (store, passwords) = (Arc::clone(&self.sessions.store), self.passwords.clone());
+        let password = password.to_owned();
+        let check = async move {
+            let is_right = passwords.verify(&password, hash.as_deref()).await?;
+            refuse_during(store.record_login(&limits, !is_right).await?)?;
+            drop(turn);
+            Ok::<_, Problem>(hash.filter(|_| is_right))
+        };
+        // The task outlives the request. A client could otherwise hang up before each guess is counted,
+        // and keep the threads of the hashes busy without a limit.
+        let verified = tokio::spawn(check.in_current_span()).await;
+        if let Some(found) = user.zip(verified.map_err(Problem::internal)??) {
             return Ok(found);
         }
         self.sessions.metrics.failed_logins.inc();
@@ -300,6 +312,12 @@ impl Users {
 
 fn check_password(password: &str) -> Result<(), Rejection> {
     passwords::check(password).map_err(|detail| Fault::pointer("/password", detail).into())
+}
+
+fn refuse_during(wait: Option<Duration>) -> Result<(), Problem> {
+    wait.map_or(Ok(()), |wait| {
+        Err(Problem::too_many("Too many logins have failed.", wait))
+    })
 }
 
 fn wrong_login() -> Problem {

@@ -1,6 +1,6 @@
 //! Passwords, sessions, failed logins and keys of the API's own users.
 //!
-//! Each function is one statement on the primary, and can be repeated after a lost connection. The
+//! Each function is one transaction on the primary, and can be repeated after a lost connection. The
 //! tables have no foreign keys, because another revision can declare another type of users.
 
 use std::{collections::BTreeMap, time::Duration};
@@ -46,6 +46,19 @@ const GRACE: &str = "interval '2 minutes'";
 const SESSIONS_MAX: u32 = 100;
 /// Maximum number of rows that a cleanup deletes from a table, so that it stays short.
 const DELETED_MAX: u32 = 20_000;
+
+/// Seconds until the last of the full counters is forgotten, or null.
+const LOGIN_WAIT: &str = "select ceil(extract(epoch from max(ends_at) - now()))::bigint
+    from orlop_login_failures
+    join unnest($1::text[], $2::integer[]) as limits (counter, maximum) using (counter)
+    where failures >= maximum and ends_at > now()";
+
+/// The counters of failures to which a login belongs, and the limit of each.
+#[derive(Debug)]
+pub(crate) struct LoginLimits {
+    pub(crate) counters: Vec<String>,
+    pub(crate) maxima: Vec<i32>,
+}
 
 /// Result of presenting a refresh token.
 #[derive(Debug)]
@@ -177,27 +190,44 @@ impl Store {
         Ok(rows.first().map(|row| row.try_get(0)).transpose()?)
     }
 
-    /// Returns the number of failures with this one, and the time until they are forgotten.
-    pub(crate) async fn count_failure(&self, counter: &str) -> Result<(i32, Duration), StoreError> {
-        let count = "insert into orlop_login_failures as old
-            values ($1, 1, now() + interval '15 minutes')
-            on conflict (counter) do update set
-                failures = case when old.ends_at > now() then least(old.failures + 1, 1000000) else 1 end,
-                ends_at = case when old.ends_at > now() then old.ends_at else excluded.ends_at end
-            returning failures, ceil(extract(epoch from ends_at - now()))::bigint";
-        let rows = self.query(count, &[&counter]).await?;
-        let row = rows.first().ok_or(StoreError::NotFound)?;
-        let wait = Duration::from_secs(row.try_get::<_, i64>(1)?.unsigned_abs());
-        Ok((row.try_get(0)?, wait))
+    /// Time until logins are allowed again, if a counter has reached its limit.
+    pub(crate) async fn login_wait(
+        &self,
+        limits: &LoginLimits,
+    ) -> Result<Option<Duration>, StoreError> {
+        let LoginLimits { counters, maxima } = limits;
+        wait_of(&self.query(LOGIN_WAIT, &[counters, maxima]).await?)
     }
 
-    pub(crate) async fn take_back_failure(&self, counters: &[String]) -> Result<(), StoreError> {
+    /// Like [`Self::login_wait`], and counts a failed login that is within the limits.
+    ///
+    /// Right and wrong passwords wait for the same locks, so a right guess cannot overtake the wrong
+    /// ones that were checked before it.
+    pub(crate) async fn record_login(
+        &self,
+        limits: &LoginLimits,
+        has_failed: bool,
+    ) -> Result<Option<Duration>, StoreError> {
+        let LoginLimits { counters, maxima } = limits;
         // Locks in one order, so that two logins do not wait for each other.
-        let update = "update orlop_login_failures set failures = greatest(failures - 1, 0)
-            where counter in (
-                select counter from orlop_login_failures where counter = any($1)
-                order by counter for update)";
-        self.query(update, &[&counters]).await.map(drop)
+        let lock = "insert into orlop_login_failures as old
+            select counter, 0, now() + interval '15 minutes'
+            from unnest($1::text[]) as counter order by counter
+            on conflict (counter) do update set failures = 0, ends_at = excluded.ends_at
+            where old.ends_at <= now() or old.failures = 0";
+        let count =
+            "update orlop_login_failures set failures = failures + $2 where counter = any($1)";
+        let attempt = |mut client: Client| async move {
+            let transaction = client.transaction().await?;
+            transaction.execute(lock, &[counters]).await?;
+            let wait = wait_of(&transaction.query(LOGIN_WAIT, &[counters, maxima]).await?)?;
+            let added = i32::from(has_failed && wait.is_none());
+            transaction.execute(count, &[counters, &added]).await?;
+            transaction.commit().await?;
+            Ok(wait)
+        };
+        let primary = &self.servers.primary;
+        primary.repeat(primary.deadline(), attempt).await
     }
 
     /// Private keys by their periods, from the period `oldest`.
@@ -273,4 +303,9 @@ impl Store {
         let primary = &self.servers.primary;
         primary.repeat(primary.deadline(), attempt).await
     }
+}
+
+fn wait_of(rows: &[Row]) -> Result<Option<Duration>, StoreError> {
+    let seconds: Option<i64> = rows.first().ok_or(StoreError::NotFound)?.try_get(0)?;
+    Ok(seconds.map(|it| Duration::from_secs(it.unsigned_abs())))
 }

@@ -386,6 +386,24 @@ async fn guesses_are_throttled_over_all_replicas_without_locking_the_user_out() 
 
 #[tokio::test]
 #[ignore = "needs postgresql"]
+async fn simultaneous_logins_with_the_right_password_are_no_failures() {
+    let postgres = Postgres::start().await;
+    let servers = [start(&postgres).await, start(&postgres).await];
+    sign_up(servers[0].api).await;
+    for _ in 0..9 {
+        log_in(servers[0].api, EMAIL, "a guess").await.expect(401);
+    }
+    let logins = (0..12).map(|at| log_in(servers[at % 2].api, EMAIL, PASSWORD));
+    for answer in join_all(logins).await {
+        answer.expect(200);
+    }
+    // They have neither added a failure nor removed one.
+    log_in(servers[0].api, EMAIL, "a guess").await.expect(401);
+    log_in(servers[1].api, EMAIL, PASSWORD).await.expect(429);
+}
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
 async fn a_signing_key_is_published_before_and_after_its_use() {
     let postgres = Postgres::start().await;
     let ids = async |server: &TestServer| -> Vec<Value> {
