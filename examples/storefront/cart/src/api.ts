@@ -25,17 +25,20 @@ export type Api = <T>(path: string, body?: object, key?: string) => Promise<T>;
 export const anonymous: Api = (path, body) => call(path, body, {});
 
 export function signedInAs(email: string, password: string): Api {
-  let token = { value: '', until: 0 };
+  // Simultaneous calls share one login, because the hash of a password is expensive.
+  let login: { tokens: Promise<{ accessToken: string }>; until: number } | undefined;
+  const failed = (cause: unknown) => {
+    login = undefined;
+    // A refused login is the fault of this service, and must not look like one of its caller.
+    throw new Error(`${email} cannot sign in`, { cause });
+  };
   return async (path, body, key) => {
-    if (Date.now() > token.until) {
-      // A refused login is the fault of this service, and must not look like one of its caller.
-      const login = anonymous<{ accessToken: string }>('/auth/login', { email, password }).catch((cause) => {
-        throw new Error(`${email} cannot sign in`, { cause });
-      });
-      token = { value: (await login).accessToken, until: Date.now() + TOKEN_MILLIS };
+    if (!login || Date.now() > login.until) {
+      const tokens = anonymous<{ accessToken: string }>('/auth/login', { email, password }).catch(failed);
+      login = { tokens, until: Date.now() + TOKEN_MILLIS };
     }
     return call(path, body, {
-      authorization: `Bearer ${token.value}`,
+      authorization: `Bearer ${(await login.tokens).accessToken}`,
       ...(key && { 'idempotency-key': key }),
     });
   };

@@ -11,7 +11,13 @@ interface Stored extends Draft {
 /** A product page shows this many reviews. */
 const NEWEST = 20;
 
-const client = new MongoClient(setting('MONGODB_URI'), { timeoutMS: 15_000, connectTimeoutMS: 2000 });
+// By default, the driver waits without a limit for a free connection and for an answer.
+const client = new MongoClient(setting('MONGODB_URI'), {
+  connectTimeoutMS: 2000,
+  serverSelectionTimeoutMS: 15_000,
+  waitQueueTimeoutMS: 15_000,
+  socketTimeoutMS: 15_000,
+});
 const reviews = client.db().collection<Stored>('reviews');
 
 export async function createIndexes(): Promise<void> {
