@@ -1,12 +1,8 @@
 import { cp, writeFile } from 'node:fs/promises';
 import { test } from '@playwright/test';
-import { ADMIN, figure, KUBECONFIG, kubectl, NAMESPACE, ROOT, run, waitUntilReady } from './cluster';
+import { ADMIN, figure, KUBECONFIG, NAMESPACE, ROOT, run, waitUntilReady } from './cluster';
 
 test("the example's Terraform starts the shop in production", async () => {
-  // CoreDNS requests only 20m of CPU in the local cluster, which is too little on a busy node. kubeadm gives it 100m.
-  const dns = ['--namespace=kube-system', 'daemonset/coredns'];
-  await kubectl('set', 'resources', ...dns, '--requests=cpu=100m');
-  await kubectl('rollout', 'status', ...dns);
   const copy = test.info().outputPath();
   for (const path of ['terraform/modules', 'examples/storefront/deploy', 'examples/storefront/app.yaml']) {
     await cp(`${ROOT}/${path}`, `${copy}/${path}`, { recursive: true });

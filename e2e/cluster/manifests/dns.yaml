@@ -103,8 +103,9 @@ spec:
         readinessProbe:
           httpGet: {path: /ready, port: 8181}
           periodSeconds: 2
+        # As with kubeadm. With less CPU, lookups time out on a busy node.
         resources:
-          requests: {cpu: 20m, memory: 64Mi}
+          requests: {cpu: 100m, memory: 64Mi}
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
