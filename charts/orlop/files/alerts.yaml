@@ -84,7 +84,7 @@
 - alert: OrlopEdgeErrors
   expr: |-
     sum by (namespace, application, route) (
-      rate(orlop_edge_errors_total{job="orlop-edge", ${watched}}[${window}])
+      rate(orlop_edge_errors_total{job="orlop-edge", cause!="page_for_asset", ${watched}}[${window}])
     ) > 0.1
   for: ${rateForSeconds}s
   labels: {severity: critical}

@@ -6,8 +6,8 @@ RUN npm ci && npm run build --workspace cart
 
 FROM node:24-slim
 COPY --from=build /source/cart/dist /app
-# Node asks DNS for each new connection, so requests queue while DNS is slow. With ndots:4, a full name of a
-# Service is not first tried in three search domains. With 16 threads, eight lookups run at once instead of two.
-ENV RES_OPTIONS=ndots:4 UV_THREADPOOL_SIZE=16
+# Node asks DNS for each new connection, so requests queue while DNS is slow. With 16 threads, eight lookups
+# run at once instead of two.
+ENV UV_THREADPOOL_SIZE=16
 USER 1000
 CMD ["node", "/app/main.cjs"]

@@ -11,7 +11,8 @@ pub(crate) mod volumes;
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::{
-    Container, EnvFromSource, EnvVar, PodSpec, SecurityContext, Volume, VolumeMount,
+    Container, EnvFromSource, EnvVar, PodDNSConfig, PodDNSConfigOption, PodSpec, SecurityContext,
+    Volume, VolumeMount,
 };
 use orlop_crds::pod::{FurtherContainer, Mount, PodExtensions, ProgramOptions};
 
@@ -85,11 +86,27 @@ pub(crate) fn pod(program: &Program<'_>, main: Container) -> PodSpec {
         containers: vec![main],
         init_containers: non_empty(before.collect()),
         volumes: non_empty(bindings.volumes.iter().cloned().chain(declared).collect()),
+        dns_config: Some(dns()),
         enable_service_links: Some(false),
         automount_service_account_token: Some(service_account_name.is_some()),
         service_account_name: service_account_name.clone(),
         security_context: Some(volumes::security(&extensions.volumes)),
         ..pods::options(scheduling)
+    }
+}
+
+/// Lets the resolver try an address such as `shop-api.default.svc.cluster.local` as it is.
+///
+/// It has four dots, and Kubernetes' default is `ndots:5`. Each lookup would first try all search domains,
+/// also those of the node, whose servers are outside the cluster. A lower value would break short names such as
+/// `db-0.db.default.svc` with musl, which does not search after a failed lookup of the plain name.
+fn dns() -> PodDNSConfig {
+    PodDNSConfig {
+        options: Some(vec![PodDNSConfigOption {
+            name: Some("ndots".to_owned()),
+            value: Some("4".to_owned()),
+        }]),
+        ..PodDNSConfig::default()
     }
 }
 

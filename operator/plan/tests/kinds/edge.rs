@@ -326,6 +326,7 @@ fn nginx_accepts_the_configuration() {
         {"name": "host", "path": "/", "host": "shop.example.com", "cors": cors},
         {"name": "below", "path": "/", "host": "*.example.com"},
         {"name": "like-preview", "path": "/next/files", "host": "blog.example.org"},
+        {"name": "assets", "path": "/assets", "keepAssets": "1h", "compress": true},
         {"name": "cached", "path": "/cached", "cdn": {"ttl": "1m", "edgeTtl": "1s", "keys": ["a"]}},
     ]);
     let mut edge = json!({

@@ -52,7 +52,7 @@ pub(super) fn directives(routed: &[Routed<'_>]) -> String {
 /// - `$orlop_cdn_request` is empty for a read without credentials, an upgrade and a body.
 /// - `$orlop_cdn_personal`, which a location sets, is empty if it is no preview either.
 /// - `$orlop_cdn_private` is empty if the service does not forbid sharing its response, and the
-///   response is no stream of events.
+///   response is neither a stream of events nor a page in place of a script.
 /// - `$orlop_cdn_keyed_control` allows only responses that a purge can remove. A revision from
 ///   before the route had `cdn` sends no keys.
 fn maps() -> String {
@@ -69,7 +69,7 @@ fn maps() -> String {
         "~*;text/event-stream" 1;
         "~*private|no-store" 1;
     }}
-    map "$upstream_http_set_cookie$orlop_cdn_forbidden:$upstream_http_vary" $orlop_cdn_private {{
+    map "$upstream_http_set_cookie$orlop_cdn_forbidden$orlop_page_for_asset:$upstream_http_vary" $orlop_cdn_private {{
         default 1;
         "~^:[^*]*$" '';
     }}

@@ -9,6 +9,7 @@
 //! - Texts of users are quoted arguments. Validation accepts only characters without a meaning for
 //!   nginx.
 
+mod assets;
 mod cdn;
 mod cors;
 mod headers;
@@ -78,6 +79,7 @@ fn config(
     text += &log::directives(&platform.name, edge);
     text += &headers::directives(edge);
     text += &policies.maps();
+    text += &assets::maps(routed);
     text += &cdn::directives(routed);
     text += &rates::directives(routed);
     text += "\n";
@@ -167,6 +169,7 @@ http {
     }
     map $status $orlop_error {
         default '';
+        200     $orlop_page_for_asset;
         502     $orlop_cause;
         504     $orlop_cause;
     }

@@ -69,10 +69,14 @@ fn block(matched: &str, settings: &[String], pass: Vec<String>) -> String {
     format!("        location {matched} {{\n{lines}        }}\n")
 }
 
+/// Value of `$orlop_route`, as an argument of a directive.
+pub(super) fn id(routed: &Routed<'_>, route: &Route) -> String {
+    argument(&format!("{}/{}", routed.name, route.name))
+}
+
 /// Settings that differ from those of all routes.
 fn settings(routed: &Routed<'_>, route: &Route) -> Vec<String> {
-    let id = argument(&format!("{}/{}", routed.name, route.name));
-    let mut lines = vec![format!("set $orlop_route {id};")];
+    let mut lines = vec![format!("set $orlop_route {};", id(routed, route))];
     if let Some(limit) = &route.rate_limit {
         lines.extend(rates::limited(routed, route, limit));
     }
