@@ -7,29 +7,29 @@ images:
   # whose name starts with `orlop-`. No images are published under the default names.
   registry: ""
   # -- Image of the operator.
-  operator: orlop.dev/orlop-operator:0.2.0
+  operator: orlop.dev/orlop-operator:0.3.0
   # -- Image of the nginx in front of applications with routes.
-  edge: orlop.dev/orlop-edge:0.2.0
+  edge: orlop.dev/orlop-edge:0.3.0
   # -- Image of PostgreSQL, for DatabaseTiers that declare no image.
-  postgres: orlop.dev/orlop-postgres:0.2.0
+  postgres: orlop.dev/orlop-postgres:0.3.0
   # -- Image of MongoDB 8.0, for DatabaseTiers that declare no image.
   mongodb: docker.io/library/mongo:8.0.26
   # -- Image of the backup server of a MongoDB, and of the Jobs that restore it.
-  mongodbBackup: orlop.dev/orlop-mongodb-backup:0.2.0
+  mongodbBackup: orlop.dev/orlop-mongodb-backup:0.3.0
   # -- Image of RabbitMQ, for BrokerTiers that declare no image.
-  rabbitmq: orlop.dev/orlop-rabbitmq:0.2.0
+  rabbitmq: orlop.dev/orlop-rabbitmq:0.3.0
   # -- Image of CacheTiers that declare no image.
-  valkey: orlop.dev/orlop-valkey:0.2.0
+  valkey: orlop.dev/orlop-valkey:0.3.0
   # -- Image of the worker runtime.
-  worker: orlop.dev/orlop-worker:0.2.0
+  worker: orlop.dev/orlop-worker:0.3.0
   # -- Image of the API runtime.
-  api: orlop.dev/orlop-api:0.2.0
+  api: orlop.dev/orlop-api:0.3.0
   # -- Image of the proxies of CacheTiers that declare no image for them.
-  cache: orlop.dev/orlop-cache:0.2.0
+  cache: orlop.dev/orlop-cache:0.3.0
   # -- Image of Kafka, for BrokerTiers that declare no image.
-  kafka: orlop.dev/orlop-kafka:0.2.0
+  kafka: orlop.dev/orlop-kafka:0.3.0
   # -- Image of the agent, the workers and the APIs that connect to a Kafka.
-  kafkaRuntime: orlop.dev/orlop-kafka-runtime:0.2.0
+  kafkaRuntime: orlop.dev/orlop-kafka-runtime:0.3.0
   # -- Always, IfNotPresent or Never, for the operator's pod.
   pullPolicy: IfNotPresent
   # -- Names of Secrets with credentials for the registries of these images. Each pod with an image from

@@ -16,14 +16,14 @@ use crate::install;
 use crate::progress::Progress;
 
 /// The released commits, the oldest first. Later versions must be able to replace each of them.
-pub(crate) const COMMITS: [&str; 2] = ["02d7708", "ad57d67"];
+pub(crate) const COMMITS: [&str; 3] = ["02d7708", "ad57d67", "342318f"];
 /// git and tar only copy files.
 const COPY_LIMIT: Duration = Duration::from_mins(1);
 
 /// Builds the images of a commit in the dev profile and imports them into the local Kubernetes. Returns
 /// the variables for the test.
 ///
-/// `ORLOP_RELEASED_CHART` is the path of the released chart. `ORLOP_RELEASED_IMAGES` and
+/// `ORLOP_RELEASED_CHART` is the path of the chart of `ORLOP_RELEASED_COMMIT`. `ORLOP_RELEASED_IMAGES` and
 /// `ORLOP_IMAGES` are values of the released and of the current chart, as `helm --set-string`
 /// expects them.
 pub(crate) fn prepare(
@@ -47,6 +47,7 @@ pub(crate) fn prepare(
     let chart = source.join("charts/orlop").display().to_string();
     let current = install::values(&images::built(layout.source()));
     let variables = [
+        ("ORLOP_RELEASED_COMMIT", commit.to_owned()),
         ("ORLOP_RELEASED_CHART", chart),
         ("ORLOP_RELEASED_IMAGES", install::values(&released)),
         ("ORLOP_IMAGES", current),

@@ -1,16 +1,19 @@
 //! Objects that a released operator has stored, and passes of the current operator over them.
 //! `record.sh` in `tests/fixtures/released` describes the recordings.
 
-use std::{collections::BTreeMap, fs};
+use std::{collections::BTreeMap, fs, sync::Arc};
 
 use jiff::Timestamp;
 use k8s_openapi::{
     api::{core::v1::Pod, discovery::v1::EndpointSlice},
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
+use orlop_contract::postgres::NodeStatus;
 use orlop_plan::{
-    Action, Answer, Cluster, Entropy, Images, Kind, Object, ObjectName, Observed, Owner, Plan,
-    RabbitMqTask, Reconcile, Reconciler, Settings, Snapshot, Snapshots, Sources, ValkeyNode, Write,
+    Action, Answer, Cluster, DatabaseNames, Entropy, Images, KafkaReading, Kind, Neighbour,
+    Network, Object, ObjectName, Observed, Owner, Plan, PostgresReading, PostgresSource,
+    RabbitMqTask, Reconcile, Reconciler, Settings, Snapshot, Snapshots, Sources, Surroundings,
+    ValkeyNode, Write, application_of,
     broker::{
         BrokerReading, QueueStatistics,
         reading::{Queue, User},
@@ -35,12 +38,14 @@ const ROUNDS_MAX: usize = 20;
 pub(crate) struct ReleasedCluster {
     pub(crate) objects: BTreeMap<ObjectName, Object>,
     pub(crate) cluster: Cluster,
-    pods: Vec<Pod>,
+    pub(crate) pods: Vec<Pod>,
     endpoint_slices: Vec<EndpointSlice>,
     /// By name of the BrokerTier.
     brokers: BTreeMap<String, BrokerReading>,
     /// By name of the pod.
     cache_nodes: BTreeMap<String, NodeView>,
+    /// What the agents of databases and of Kafka have answered, by name of their pod or Service.
+    answers: BTreeMap<String, Value>,
 }
 
 impl ReleasedCluster {
@@ -48,6 +53,14 @@ impl ReleasedCluster {
     pub(crate) fn read(recording: &str) -> Self {
         let path = format!("tests/fixtures/released/{recording}.jsonl");
         let mut cluster = Self::default();
+        // The settings of the chart in the local cluster.
+        cluster.cluster.network = Network {
+            operator_namespace: "orlop-system".to_owned(),
+            monitoring_namespaces: vec!["monitoring".to_owned()],
+            api_server_ports: vec![443, 6443],
+            api_server_ranges: Vec::new(),
+            wait_image: Some(settings().images.edge),
+        };
         for line in fs::read_to_string(path).unwrap().lines() {
             cluster.add(serde_json::from_str(line).unwrap());
         }
@@ -66,6 +79,10 @@ impl ReleasedCluster {
                 let info = text(&recorded, "info");
                 let view = NodeView::parse(&text(&recorded, "nodes"), &info, &info, 0).unwrap();
                 self.cache_nodes.insert(text(&recorded, "name"), view);
+            }
+            "Answer" => {
+                self.answers
+                    .insert(text(&recorded, "name"), recorded["answer"].clone());
             }
             kind => {
                 let object = Object::from_value(Kind::parse(kind).unwrap(), recorded).unwrap();
@@ -92,9 +109,13 @@ impl ReleasedCluster {
                 has_changed |= match self.objects.get(&name).cloned() {
                     Some(Object::AppPlatform(object)) => self.pass(*object),
                     Some(Object::AppService(object)) => self.pass(*object),
+                    Some(Object::Backup(object)) => self.pass(*object),
                     Some(Object::BrokerTier(object)) => self.pass(*object),
                     Some(Object::CacheTier(object)) => self.pass(*object),
                     Some(Object::DatabaseTier(object)) => self.pass(*object),
+                    Some(Object::Environment(object)) => self.pass(*object),
+                    Some(Object::EnvironmentNamespace(object)) => self.pass(*object),
+                    Some(Object::Restore(object)) => self.pass(*object),
                     Some(Object::WorkerPool(object)) => self.pass(*object),
                     _ => false,
                 };
@@ -135,11 +156,7 @@ impl ReleasedCluster {
     }
 
     fn plan<K: Reconcile>(&self, object: &K) -> Plan<K::Status> {
-        let settings = Settings {
-            cluster_domain: "cluster.local".to_owned(),
-            images: Images::of("orlop.dev", "newer"),
-        };
-        let reconciler = Reconciler::new(object, &settings);
+        let reconciler = Reconciler::new(object, &settings());
         reconciler.plan(&self.observe(object, &reconciler), now())
     }
 
@@ -149,7 +166,7 @@ impl ReleasedCluster {
         let owner = Owner {
             kind: Kind::parse(&K::kind(&())).unwrap().as_str(),
             name: metadata.name.as_deref().unwrap(),
-            namespace: metadata.namespace.as_deref().unwrap(),
+            namespace: metadata.namespace.as_deref().unwrap_or_default(),
             uid: metadata.uid.as_deref().unwrap(),
         };
         let is_owned = |metadata: &ObjectMeta| owners::uids(metadata).any(|uid| uid == owner.uid);
@@ -157,12 +174,26 @@ impl ReleasedCluster {
             let is_watched = !matches!(child.kind(), Kind::PersistentVolumeClaim | Kind::Secret);
             is_watched && K::CHILDREN.contains(&child.kind()) && is_owned(child.metadata())
         });
+        let target = ObjectName::new(Kind::parse(owner.kind).unwrap(), owner.name);
+        let restores = self.objects.values().filter_map(|found| match found {
+            Object::Restore(restore) if restore.target().as_ref() == Some(&target) => {
+                Some(*restore.clone())
+            }
+            _ => None,
+        });
+        let quotas = self.objects.values().filter_map(|found| match found {
+            Object::ResourceQuota(quota) => Some(*quota.clone()),
+            _ => None,
+        });
         let pods = self.pods.iter().filter(|pod| is_owned(&pod.metadata));
         let endpoint_slices = self.endpoint_slices.iter();
         let endpoint_slices = endpoint_slices.filter(|slice| is_owned(&slice.metadata));
         let mut observed = Observed {
             pods: pods.cloned().collect(),
             endpoint_slices: endpoint_slices.cloned().collect(),
+            restores: restores.collect(),
+            quotas: quotas.collect(),
+            surroundings: self.surroundings(application_of(target.kind, metadata).as_deref()),
             cluster: self.cluster.clone(),
             entropy: Entropy::new([7; 32]),
             ..Observed::of_owner(children.cloned(), &owner)
@@ -176,12 +207,58 @@ impl ReleasedCluster {
         for object in unwatched.into_iter().filter_map(read) {
             observed.add(object, &owner);
         }
-        observed.snapshots = self.snapshots(reconciler.sources(&observed));
+        observed.snapshots = self.snapshots(owner.name, reconciler.sources(&observed));
         observed
     }
 
-    /// The answers of the brokers and the caches. The workers have not been polled yet.
-    fn snapshots(&self, sources: Sources) -> Snapshots {
+    fn surroundings(&self, application: Option<&str>) -> Surroundings {
+        let mut surroundings = Surroundings {
+            pods: self.pods.iter().cloned().map(Arc::new).collect(),
+            ..Surroundings::default()
+        };
+        for (name, object) in &self.objects {
+            match object.clone() {
+                Object::Environment(_) => continue,
+                Object::EnvironmentNamespace(settings) => {
+                    surroundings.environment = Some(settings.into());
+                }
+                Object::AppPlatform(own) if Some(&*name.name) == application => {
+                    surroundings.application = Some(own.into());
+                }
+                Object::Deployment(deployment) => surroundings.deployments.push(deployment.into()),
+                _ => (),
+            }
+            if name.kind.is_own() && name.kind != Kind::EnvironmentNamespace {
+                surroundings.neighbours.push(Neighbour::new(
+                    name.kind,
+                    object.metadata(),
+                    object.status(),
+                ));
+            }
+        }
+        surroundings
+    }
+
+    /// The answers of the data services of the object `name`. Workers, MongoDB and caches without
+    /// shards have not been polled yet.
+    fn snapshots(&self, name: &str, sources: Sources) -> Snapshots {
+        let answer = |host: &str| self.answers[tier_of(host)].clone();
+        let database = |source: PostgresSource| {
+            let state = |(node, _)| {
+                // A node of an older recording has none, because it gets its agent only now.
+                let status = self.answers.get(&DatabaseNames(name).pod(node))?;
+                Some((node, parse::<NodeStatus>(status.clone()).state))
+            };
+            PostgresReading {
+                nodes: source.nodes.into_iter().filter_map(state).collect(),
+                store: source.store.map(|host| parse(answer(&host))),
+                answer: None,
+            }
+        };
+        // The agents of a Kafka were asked for the broker, and not for a pool.
+        let kafka = sources
+            .kafka
+            .filter(|source| source.request.group.is_none());
         let broker = |host: &str| self.brokers[tier_of(host)].clone();
         let cache = |nodes: Vec<ValkeyNode>| CacheReading {
             nodes: nodes
@@ -194,6 +271,14 @@ impl ReleasedCluster {
                 .rabbitmq
                 .map(|source| answered(broker(&source.host))),
             valkey: sources.valkey.map(|source| answered(cache(source.nodes))),
+            postgres: sources.postgres.map(|source| answered(database(source))),
+            kafka: kafka.map(|source| {
+                answered(KafkaReading::after(
+                    None,
+                    parse(answer(&source.host)),
+                    now(),
+                ))
+            }),
             ..Snapshots::default()
         }
     }
@@ -239,12 +324,21 @@ impl ReleasedCluster {
                 let reading = self.brokers.get_mut(tier_of(&source.host)).unwrap();
                 execute(reading, action);
             }
-            Action::MongoDb(task) => panic!("no released commit has a MongoDB: {task:?}"),
-            Action::Kafka(task) => panic!("no release has Kafka: {task:?}"),
-            Action::Replicated(task) => panic!("no release has this mode: {}", task.action),
+            Action::MongoDb(task) => panic!("a MongoDB gets the command {:?}", task.command),
+            Action::Kafka(task) => panic!("a Kafka gets the command {:?}", task.declare),
+            Action::Replicated(task) => {
+                panic!("a cache without shards gets the command {}", task.action)
+            }
             Action::Postgres(task) => panic!("a database gets the command {}", task.path),
             Action::Valkey(task) => panic!("a complete cache gets the command {:?}", task.action),
         }
+    }
+}
+
+fn settings() -> Settings {
+    Settings {
+        cluster_domain: "cluster.local".to_owned(),
+        images: Images::of("orlop.dev", "newer"),
     }
 }
 

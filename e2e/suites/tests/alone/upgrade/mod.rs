@@ -1,5 +1,7 @@
 //! An upgrade of the operator from a released commit, while the shop example is in use.
 
+mod services;
+
 use std::{
     collections::BTreeMap,
     env, iter,
@@ -17,14 +19,17 @@ use orlop_suites::{
     Cache, Cluster, ClusterClient, JobQueue, Load, OPERATOR_NAMESPACE, Operator, ProxyClient,
     RequestStream, Shop, TestNamespace, Visits, WAIT_MAX,
     database::{Database, Ledger},
-    document, eventually_intact, figure_seconds, fixture, in_namespace, observe_for, process,
-    ready_object, with,
+    document, eventually_intact, figure_seconds, fixture, in_environment, in_namespace,
+    observe_for, process, ready_object, with,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use self::services::Services;
+
 /// Chart of the released version in a checkout of its sources.
 const RELEASED_CHART: &str = "ORLOP_RELEASED_CHART";
+const RELEASED_COMMIT: &str = "ORLOP_RELEASED_COMMIT";
 /// Values of the charts with the images of the released and of the current version.
 const RELEASED_IMAGES: &str = "ORLOP_RELEASED_IMAGES";
 const IMAGES: &str = "ORLOP_IMAGES";
@@ -84,6 +89,34 @@ async fn an_upgrade_from_a_released_commit_loses_no_request_row_key_or_job() -> 
 
 async fn upgrade(namespace: &TestNamespace, released: &Version, current: &Version) -> Result<()> {
     released.install(&namespace.cluster).await?;
+    let commit = env::var(RELEASED_COMMIT).context(RELEASED_COMMIT)?;
+    let Some(manifest) = services::manifest(&commit)? else {
+        return Box::pin(upgrade_the_shop(namespace, released, current, None)).await;
+    };
+    in_environment(
+        "upgrade-services",
+        services::environment(),
+        async |environment| {
+            let services = Box::pin(Services::start(environment, manifest)).await?;
+            Box::pin(upgrade_the_shop(
+                namespace,
+                released,
+                current,
+                Some(services),
+            ))
+            .await
+        },
+    )
+    .await
+}
+
+/// `services` run beside the shop during the upgrade.
+async fn upgrade_the_shop(
+    namespace: &TestNamespace,
+    released: &Version,
+    current: &Version,
+    services: Option<Services<'_>>,
+) -> Result<()> {
     let manifest = document(&released.file("examples/shop/app.yaml"))?;
     namespace.start(&manifest).await?;
     namespace.start(&fixture("broker")?).await?;
@@ -116,15 +149,14 @@ async fn upgrade(namespace: &TestNamespace, released: &Version, current: &Versio
     load.ensure_nothing_lost()?;
     ready_object(namespace, &manifest, WAIT_MAX).await?;
     nothing_is_lost(namespace, &shop, &visits, &jobs).await?;
-    let now = data_containers(namespace).await?;
-    ensure!(
-        now == containers,
-        "containers of data services were restarted: {containers:#?} are now {now:#?}"
-    );
+    none_has_restarted(namespace, &containers).await?;
     ensure!(
         has_proxy(namespace).await? == had_proxy,
         "the upgrade has added or removed the proxy of the cache"
     );
+    if let Some(services) = services {
+        Box::pin(services.check()).await?;
+    }
     manifests_still_work(namespace, released).await?;
     commands_still_work(namespace, released).await?;
     let manifest = Box::pin(the_database_gets_standbys_and_a_backup(namespace, manifest)).await?;
@@ -266,6 +298,18 @@ async fn commands_still_work(namespace: &TestNamespace, released: &Version) -> R
         let arguments: Vec<_> = connection.into_iter().chain(words).collect();
         namespace.cluster.orlop_succeeds(&arguments).await?;
     }
+    Ok(())
+}
+
+async fn none_has_restarted(
+    namespace: &TestNamespace,
+    before: &BTreeMap<String, String>,
+) -> Result<()> {
+    let now = data_containers(namespace).await?;
+    ensure!(
+        now == *before,
+        "containers of data services were restarted: {before:#?} are now {now:#?}"
+    );
     Ok(())
 }
 
