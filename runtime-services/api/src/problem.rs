@@ -276,6 +276,9 @@ impl From<StoreError> for Problem {
         match error {
             StoreError::NotFound => Self::not_found(),
             StoreError::Forbidden(type_name) => Self::forbidden(&type_name),
+            StoreError::OutdatedToken => Self::invalid_token(
+                "The session of the token has ended, or its user has other rights now. Refresh the token or log in again.".to_owned(),
+            ),
             StoreError::TooManyValues => Self::bad_request(
                 "too-complex",
                 "The filters and the claims of the token must have at most 32,767 values, counted wherever they are used.",

@@ -14,7 +14,7 @@ use serde_json::Value as Json;
 
 use crate::{
     member::{self, Member},
-    predicate::{Link, Predicate},
+    predicate::{Condition, Link, Predicate},
     request::Rejection,
     selection::Selection,
     value::Value,
@@ -57,6 +57,8 @@ pub(crate) struct Policy {
     pub(crate) has_auth: bool,
     /// Type of the API's own users.
     pub(crate) users: Option<EntityId>,
+    /// Their fields that tokens contain, beside the role.
+    pub(crate) user_claims: Vec<String>,
 }
 
 impl Policy {
@@ -65,6 +67,7 @@ impl Policy {
         Self {
             has_auth: auth.is_some(),
             users: auth.and_then(|auth| auth.users_in(&model)),
+            user_claims: auth.map(|auth| auth.claims.clone()).unwrap_or_default(),
             model,
         }
     }
@@ -177,7 +180,14 @@ impl Access<'_> {
 
     fn rule(self, entity: EntityId, action: Action) -> Option<Predicate> {
         if let Some(parent) = self.model.entity(entity).parent_column().and_then(link) {
-            let rule = self.rule(parent.to, action)?;
+            let mut rule = self.rule(parent.to, action)?;
+            // A new part changes a parent that exists. The rule for `Create` alone would admit the
+            // parents of other users, because it needs no condition on a field with `setFrom`.
+            if action == Action::Create {
+                let changeable = self.rule(parent.to, Action::Update);
+                let own = self.with_own_claims(parent.to);
+                rule = Predicate::all([rule, Predicate::any(changeable.into_iter().chain([own]))]);
+            }
             // A part always has a parent.
             return Some(if rule.is_true() {
                 rule
@@ -194,6 +204,26 @@ impl Access<'_> {
             let conditions = rule.conditions.iter();
             Predicate::all(conditions.map(|it| self.condition(entity, &it.relations, it)))
         })))
+    }
+
+    /// The rows whose fields with `setFrom` have values that an object of the caller can have, for
+    /// example the recipes whose `author` is the caller.
+    fn with_own_claims(self, entity: EntityId) -> Predicate {
+        let declared = self.model.entity(entity);
+        let is_forced = |column: &&Column| {
+            column.set_from.is_some() && !self.caller.has_any(&column.write_roles)
+        };
+        let has_own_value = |column: &Column| {
+            let Some(member) = member::named(declared, &column.name) else {
+                return Predicate::FALSE;
+            };
+            let default = column.default.as_ref().map(Value::from);
+            match self.claimed(column).or(default) {
+                Some(value) => Predicate::one_of(member, vec![value]),
+                None => Predicate::Is(Box::new(member), Condition::Null),
+            }
+        };
+        Predicate::all(declared.columns.iter().filter(is_forced).map(has_own_value))
     }
 
     /// `relations` lead from `entity` to the type with the field. Validation has checked the names.

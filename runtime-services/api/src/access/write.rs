@@ -6,13 +6,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use orlop_contract::{
-    api::EMAIL_FIELD,
+    api::{EMAIL_FIELD, ROLE_FIELD},
     types::{Action, Column, EntityId, Kind, System},
 };
+use serde_json::Value as Json;
 use uuid::Uuid;
 
 use super::{Access, Rows, of_claim};
 use crate::{
+    member,
     predicate::Predicate,
     request::{
         Rejection,
@@ -35,6 +37,17 @@ pub(crate) enum Refusal {
     Forbidden(String),
     /// The reference in this column leads to a row that is missing or hidden. Both look the same.
     Reference(EntityId, usize),
+    /// The token of this login says something about its user that is no longer true.
+    OutdatedToken(Login),
+}
+
+/// Session of one of the API's own users.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Login {
+    /// Type of the users.
+    pub(crate) users: EntityId,
+    pub(crate) user: Uuid,
+    pub(crate) session: Uuid,
 }
 
 /// Existing object that a caller changes or deletes.
@@ -61,7 +74,8 @@ impl Access<'_> {
             object.values.get(at).cloned()
         };
         let rule = self.allowed(object.entity, Action::Create)?;
-        let mut checks = self.references_of_new(object);
+        let mut checks = Vec::from_iter(self.present_rights(object.entity));
+        checks.extend(self.references_of_new(object));
         checks.extend(self.check(object.entity, rule.with_values(&value)));
         Ok(without_foreign_keys(checks))
     }
@@ -85,7 +99,8 @@ impl Access<'_> {
         };
         let (rule, known) = (self.allowed(entity, Action::Update)?, self.known(entity));
         let after = Predicate::all([rule.with_values(&value), known.with_values(&value)]);
-        let mut checks = Vec::from_iter(self.check(entity, rule));
+        let mut checks = Vec::from_iter(self.present_rights(entity));
+        checks.extend(self.check(entity, rule));
         let references = changes.iter().map(|(at, value)| (entity, *at, value));
         checks.extend(self.references(references));
         checks.extend(self.check(entity, after));
@@ -106,11 +121,43 @@ impl Access<'_> {
         precondition: Precondition,
     ) -> Result<Target, Rejection> {
         let rule = self.allowed(entity, Action::Delete)?;
+        let checks = [self.present_rights(entity), self.check(entity, rule)];
         Ok(Target {
             id,
             rows: Rows::unchecked(entity, self.known(entity)),
-            checks: Vec::from_iter(self.check(entity, rule)),
+            checks: checks.into_iter().flatten().collect(),
             precondition,
+        })
+    }
+
+    /// Checks that the caller still has the role and the claims of the token, if `entity` is the type
+    /// of the users.
+    ///
+    /// A token is valid for minutes, but a change of a user lasts. Without this check, a dismissed
+    /// administrator could use the last token to become one again. Tokens of other issuers have no
+    /// session here, and nothing to be compared with.
+    pub(crate) fn present_rights(self, entity: EntityId) -> Option<Check> {
+        let users = self.policy.users.filter(|users| *users == entity)?;
+        let identity = self.caller.identity()?;
+        let login = Login {
+            users,
+            user: identity.subject.parse().ok()?,
+            session: identity.session?,
+        };
+        let has = |field: &str, claim: &Json| {
+            member::named(self.model.entity(users), field).map_or(Predicate::FALSE, |member| {
+                let values = Vec::from_iter(of_claim(&member.kind, claim));
+                Predicate::one_of(member, values)
+            })
+        };
+        let roles = identity.roles.iter();
+        let roles = roles.map(|role| has(ROLE_FIELD, &role.as_str().into()));
+        let claims = self.policy.user_claims.iter();
+        let claims = claims.filter_map(|name| Some(has(name, self.caller.claim(name)?)));
+        let is_true = Predicate::all(roles.chain(claims));
+        Some(Check {
+            predicate: Predicate::exist(users, vec![login.user], is_true),
+            refusal: Refusal::OutdatedToken(login),
         })
     }
 

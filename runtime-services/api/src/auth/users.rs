@@ -44,8 +44,6 @@ pub(crate) struct Users {
     pub(crate) sessions: Sessions,
     pub(crate) has_sign_up: bool,
     entity: EntityId,
-    /// Fields that tokens contain.
-    claims: Vec<String>,
     policy: Arc<Policy>,
     passwords: Passwords,
 }
@@ -61,7 +59,6 @@ impl Users {
             sessions,
             has_sign_up: auth.sign_up,
             entity,
-            claims: auth.claims.clone(),
             policy,
             passwords: Passwords::start()?,
         })
@@ -106,11 +103,7 @@ impl Users {
         check_password(new)?;
         self.verify(Some(user), &user.to_string(), current, client)
             .await?;
-        let hash = self.passwords.hash(new).await?;
-        Ok(self
-            .store()
-            .set_password(self.entity, user, &hash, Some(session))
-            .await?)
+        self.set_password(caller, user, new, Some(session)).await
     }
 
     /// Lets an administrator set the password of a user, and ends all sessions of that user.
@@ -130,10 +123,22 @@ impl Users {
             .rows(self.entity)?
             .and(Predicate::id(user));
         self.find(rows).await?.ok_or_else(Problem::not_found)?;
+        self.set_password(caller, user, new, None).await
+    }
+
+    /// Ends all sessions of the user except `kept`.
+    async fn set_password(
+        &self,
+        caller: &Caller,
+        user: Uuid,
+        new: &str,
+        kept: Option<Uuid>,
+    ) -> Result<(), Problem> {
         let hash = self.passwords.hash(new).await?;
-        Ok(self
-            .store()
-            .set_password(self.entity, user, &hash, None)
+        let checks = self.policy.of(caller).present_rights(self.entity);
+        let store = self.store();
+        Ok(store
+            .set_password(self.entity, user, &hash, kept, checks.as_slice())
             .await?)
     }
 
@@ -282,7 +287,7 @@ impl Users {
         let (_, mut fields) = found.ok_or_else(sessions::ended)?;
         let role = fields.get(ROLE_FIELD).filter(|role| !role.is_null());
         let roles = Json::Array(role.cloned().into_iter().collect());
-        fields.retain(|name, value| self.claims.contains(name) && !value.is_null());
+        fields.retain(|name, value| self.policy.user_claims.contains(name) && !value.is_null());
         fields.insert("roles".to_owned(), roles);
         self.sessions.tokens(user, fields, refresh)
     }
@@ -298,7 +303,8 @@ impl Users {
 
     /// Id and fields of the first of the rows.
     async fn find(&self, rows: Rows) -> Result<Option<(Uuid, Claims)>, Problem> {
-        let is_needed = |name: &String| name == ROLE_FIELD || self.claims.contains(name);
+        let is_needed =
+            |name: &String| name == ROLE_FIELD || self.policy.user_claims.contains(name);
         let members = member::those(self.policy.model.entity(self.entity), |it| {
             is_needed(&it.name)
         });

@@ -11,6 +11,7 @@ use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
 
 use super::{Store, StoreError};
+use crate::access::write::Check;
 
 /// One transaction creates all tables, so the last one stands for all.
 const SCHEMA: &str = "
@@ -104,13 +105,14 @@ impl Store {
         Ok(rows.first().map(|row| row.try_get(0)).transpose()?)
     }
 
-    /// Sets the password, and ends all sessions of the user except `kept`.
+    /// Sets the password if the checks pass, and ends all sessions of the user except `kept`.
     pub(crate) async fn set_password(
         &self,
         users: EntityId,
         user: Uuid,
         hash: &str,
         kept: Option<Uuid>,
+        checks: &[Check],
     ) -> Result<(), StoreError> {
         let table = &self.model.entity(users).table;
         let set = "insert into orlop_passwords values ($1, $2, $3)
@@ -119,6 +121,7 @@ impl Store {
         let end = "delete from orlop_sessions where user_id = $1 and id is distinct from $2";
         let attempt = |mut client: Client| async move {
             let transaction = client.transaction().await?;
+            self.check(&transaction, checks, Some(user)).await?;
             transaction.execute(set, &[&user, &hash, table]).await?;
             transaction.execute(end, &[&user, &kept]).await?;
             Ok(transaction.commit().await?)

@@ -14,6 +14,8 @@ pub(crate) enum StoreError {
     NotFound,
     #[error("no access rule of {0} allows the write")]
     Forbidden(String),
+    #[error("the session of the token has ended, or its user has other rights")]
+    OutdatedToken,
     /// The object does not have the version of the precondition.
     #[error("the object has changed")]
     VersionChanged,

@@ -96,7 +96,7 @@ impl Store {
         {
             return Ok(response);
         }
-        self.check(&transaction, checks).await?;
+        self.check(&transaction, checks, None).await?;
         let row = self.insert(&transaction, object, answer).await?;
         if let Some(hash) = password_hash {
             accounts::add_password(

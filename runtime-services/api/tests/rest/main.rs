@@ -14,6 +14,7 @@ mod cached;
 mod client;
 mod connections;
 mod crud;
+mod dismissal;
 mod faults;
 mod gateway;
 mod graphql;

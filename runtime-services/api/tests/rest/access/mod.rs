@@ -1,6 +1,7 @@
 //! Access rules: each kind of caller asks in each way, and the answers must be those of a model.
 
 mod model;
+mod parts;
 mod reads;
 mod writes;
 
