@@ -246,13 +246,6 @@ pub struct DeadLetter {
 
 impl DeadLetter {
     pub const DEFAULT_KEEP: Duration = Duration::from_secs(336 * 3600);
-
-    /// Time after which a dead letter of a queue or a topic with these settings is deleted.
-    #[must_use]
-    pub fn keep(settings: Option<&Self>) -> Duration {
-        let keep = settings.and_then(|settings| settings.keep);
-        keep.unwrap_or(Self::DEFAULT_KEEP)
-    }
 }
 
 crate::status! {

@@ -71,12 +71,12 @@ pub struct Topic {
     pub name: String,
 
     /// Number of partitions, which is the largest number of jobs that run at the same time. It can
-    /// only grow, and keys then move to other partitions. Default: 6.
+    /// only grow, and keys then move to other partitions. Default: 6 for a new topic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1000))]
     pub partitions: Option<i32>,
 
-    /// Time after which a record is deleted, also if nobody has read it. Default: 168h.
+    /// Time after which a record is deleted, also if nobody has read it. Default: 168h for a new topic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::duration_between("1m", "87600h")))]
     pub retention: Option<Duration>,
@@ -98,10 +98,5 @@ impl Topic {
     #[must_use]
     pub fn partitions(&self) -> i32 {
         self.partitions.unwrap_or(Self::DEFAULT_PARTITIONS)
-    }
-
-    #[must_use]
-    pub fn retention(&self) -> Duration {
-        self.retention.unwrap_or(Self::DEFAULT_RETENTION)
     }
 }

@@ -9,6 +9,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::queue::Setting;
+
 /// Port of the nodes for clients.
 pub const CLIENT_PORT: u16 = 9092;
 /// Port of the agent.
@@ -99,13 +101,14 @@ pub struct TopicState {
     pub finished: Option<u64>,
 }
 
-/// Creates a topic, or gives an existing one more partitions and this retention. It can be repeated.
+/// Creates a topic, or gives an existing one the declared settings. It can be repeated.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Declare {
     pub topic: String,
-    pub partitions: u32,
-    pub retention_millis: i64,
+    /// An existing topic only gets more partitions.
+    pub partitions: Setting<u32>,
+    pub retention_millis: Setting<i64>,
     /// Such a topic accepts larger records, because a dead letter has further headers.
     pub is_for_dead_letters: bool,
 }

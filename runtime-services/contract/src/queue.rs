@@ -7,6 +7,8 @@
 
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+
 /// Virtual host of all queues that Orlop declares.
 pub const VHOST: &str = "orlop";
 
@@ -101,6 +103,39 @@ pub fn retry_delays(attempts: u32, backoff: Duration, max_backoff: Duration) -> 
         .collect();
     delays.dedup();
     delays
+}
+
+/// A setting of a queue or a topic, and whether the manifest has it.
+///
+/// A manifest can name a topic that another team has created. A default must not change that topic:
+/// the default retention of a week would delete all its older records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Setting<T> {
+    /// Also applies to a queue or a topic that exists.
+    Declared(T),
+    /// Only applies to one that Orlop creates.
+    Default(T),
+}
+
+impl<T> Setting<T> {
+    pub fn new(declared: Option<T>, default: T) -> Self {
+        declared.map_or(Self::Default(default), Self::Declared)
+    }
+
+    /// The value for a new queue or topic.
+    pub fn value(self) -> T {
+        let (Self::Declared(value) | Self::Default(value)) = self;
+        value
+    }
+
+    /// The value for an existing one. `None` if it keeps its own.
+    pub fn declared(self) -> Option<T> {
+        match self {
+            Self::Declared(value) => Some(value),
+            Self::Default(_) => None,
+        }
+    }
 }
 
 #[cfg(test)]

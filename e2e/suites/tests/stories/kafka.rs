@@ -4,6 +4,11 @@ use std::net::SocketAddr;
 
 use anyhow::{Context as _, Result, ensure};
 use http::Request;
+use k8s_openapi::api::core::v1::Secret;
+use orlop_contract::{
+    kafka::{AGENT_PORT, Declare, State, StateRequest, TOKEN_KEY},
+    queue::Setting,
+};
 use orlop_crds::{BrokerTier, WorkerPool};
 use orlop_suites::{
     JobLedger, Operator, TestNamespace, WAIT_MAX, eventually, eventually_intact, fixture,
@@ -44,7 +49,8 @@ async fn jobs_and_events_keep_their_order_through_scaling_retries_and_a_release(
 
         the_metrics_count_the_jobs(namespace, 2616.0).await?;
         events_of_an_object_arrive_in_order(namespace, &ledger).await?;
-        a_dead_letter_is_counted_shown_and_requeued(namespace, &ledger).await
+        a_dead_letter_is_counted_shown_and_requeued(namespace, &ledger).await?;
+        a_topic_of_another_team_keeps_its_settings(namespace).await
     })
     .await
 }
@@ -191,4 +197,47 @@ async fn a_dead_letter_is_counted_shown_and_requeued(
         Ok(())
     })
     .await
+}
+
+/// The application's Kafka is the external one of a second broker, which only names the topic.
+async fn a_topic_of_another_team_keeps_its_settings(namespace: &TestNamespace) -> Result<()> {
+    let topic = |partitions, retention_millis| Declare {
+        topic: "history".to_owned(),
+        partitions,
+        retention_millis,
+        is_for_dead_letters: false,
+    };
+    let for_ever = topic(Setting::Declared(2), Setting::Declared(-1));
+    ask_agent(namespace, Declare::PATH, &json!(for_ever)).await?;
+    let reader = json!({
+        "apiVersion": "orlop.dev/v1alpha1", "kind": "BrokerTier", "metadata": {"name": "reader"},
+        "spec": {"external": {"secretName": "app-mq-binding"}, "kafka": {"topics": [{"name": "history"}]}},
+    });
+    namespace.start(&reader).await?;
+    // An operator sends this if its last answer is older than the topic.
+    let as_new = topic(Setting::Default(6), Setting::Default(60_000));
+    ask_agent(namespace, Declare::PATH, &json!(as_new)).await?;
+
+    let request = json!({"topics": ["history"]});
+    let state = ask_agent(namespace, StateRequest::PATH, &request).await?;
+    let state: State = serde_json::from_str(&state)?;
+    let found = state.topics.get("history").context("the topic is gone")?;
+    ensure!(
+        (found.partitions, found.retention_millis) == (2, Some(-1)),
+        "{found:?}"
+    );
+    Ok(())
+}
+
+async fn ask_agent(namespace: &TestNamespace, path: &str, body: &Value) -> Result<String> {
+    let keys = namespace.api::<Secret>().get("app-mq-auth").await?.data;
+    let token = keys.and_then(|mut keys| keys.remove(TOKEN_KEY));
+    let token = String::from_utf8(token.context("the Secret has no token")?.0)?;
+    let request = Request::post(path)
+        .header("authorization", format!("Bearer {token}"))
+        .header("content-type", "application/json");
+    let agent = SocketAddr::new(namespace.service_ip("app-mq-mq-agent").await?, AGENT_PORT);
+    let response = send(agent, request.body(body.to_string())?).await?;
+    ensure!(response.status.is_success(), "{path}: {response:?}");
+    Ok(response.body)
 }

@@ -1,6 +1,6 @@
 //! Brokers in a forecast: nodes that join and leave, and what changes mean for clients.
 
-use orlop_crds::{BrokerTier, broker_tier::Topic};
+use orlop_crds::{BrokerTier, Duration, broker_tier::Topic};
 use orlop_plan::Object;
 
 /// Lets the nodes of a RabbitMQ join or leave, so that the next pass writes the declared ones.
@@ -18,12 +18,16 @@ pub(super) fn notes(
     after: Option<&Object>,
     restarts: bool,
 ) -> Vec<String> {
-    let (Some(Object::BrokerTier(old)), Some(Object::BrokerTier(new))) = (before, after) else {
+    let Some(Object::BrokerTier(new)) = after else {
         return Vec::new();
+    };
+    let old = match before {
+        Some(Object::BrokerTier(old)) => Some(&**old),
+        _ => None,
     };
     let size = |it: &BrokerTier| Some(it.status.as_ref()?.effective.as_ref()?.nodes);
     let mut notes = Vec::new();
-    if let Some((from, to)) = size(old).zip(size(new)) {
+    if let Some((from, to)) = old.and_then(size).zip(size(new)) {
         if from != to {
             notes.push(format!(
                 "the cluster goes from {from} to {to} nodes, one at a time; the queues keep their messages"
@@ -37,21 +41,38 @@ pub(super) fn notes(
         }
     }
     for topic in new.spec.topics() {
-        let existing = old.spec.topics().iter().find(|it| it.name == topic.name);
-        notes.extend(existing.into_iter().flat_map(|it| of_topic(it, topic)));
+        let mut earlier = old.into_iter().flat_map(|old| old.spec.topics());
+        match earlier.find(|earlier| earlier.name == topic.name) {
+            Some(earlier) => notes.extend(of_topic(Some(earlier), topic)),
+            // A broker that is new and has nodes of its own has no topics yet.
+            None if old.is_some() || new.spec.external.is_some() => {
+                let changes = of_topic(None, topic);
+                notes.extend(changes.map(|change| format!("if it exists already, {change}")));
+            }
+            None => (),
+        }
     }
     notes
 }
 
-fn of_topic(old: &Topic, new: &Topic) -> impl Iterator<Item = String> {
-    let (name, retention) = (&new.name, new.retention());
-    let is_shorter = retention.as_millis() < old.retention().as_millis();
+/// A topic keeps each setting that the spec does not have. So its present value is unknown unless the
+/// `old` spec has it.
+fn of_topic(old: Option<&Topic>, new: &Topic) -> impl Iterator<Item = String> + use<> {
+    let name = &new.name;
+    let is_shorter = |retention: &Duration| {
+        let present = old.and_then(|old| old.retention);
+        present.is_none_or(|present| retention.as_millis() < present.as_millis())
+    };
+    let partitions = new
+        .partitions
+        .filter(|_| new.partitions > old.and_then(|old| old.partitions));
     let notes = [
-        (new.partitions() > old.partitions()).then(|| {
-            format!("topic '{name}' gets more partitions, which moves keys and cannot be undone")
+        partitions.map(|count| {
+            format!("topic '{name}' gets more partitions if it has fewer than {count}, which moves keys and cannot be undone")
         }),
-        is_shorter
-            .then(|| format!("topic '{name}' deletes its records that are older than {retention}")),
+        new.retention.filter(is_shorter).map(|retention| {
+            format!("topic '{name}' deletes its records that are older than {retention}")
+        }),
     ];
     notes.into_iter().flatten()
 }

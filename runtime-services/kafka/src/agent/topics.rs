@@ -91,7 +91,7 @@ impl Agent {
 
     pub(super) fn declare(&self, declare: &Declare) -> KafkaResult<()> {
         let (name, options) = (declare.topic.as_str(), admin_options(CHANGE_TIMEOUT));
-        let retention = declare.retention_millis.to_string();
+        let retention = declare.retention_millis.value().to_string();
         let metadata = self.reader.fetch_metadata(Some(name), TIMEOUT)?;
         let existing = metadata
             .topics()
@@ -101,7 +101,7 @@ impl Agent {
             let replicas = count(metadata.brokers().len().min(REPLICAS)).cast_signed();
             // A record is confirmed when a majority of its replicas has it.
             let in_sync = (replicas / 2 + 1).to_string();
-            let partitions = declare.partitions.cast_signed();
+            let partitions = declare.partitions.value().cast_signed();
             let mut topic = NewTopic::new(name, partitions, TopicReplication::Fixed(replicas))
                 .set(RETENTION, &retention)
                 .set("min.insync.replicas", &in_sync);
@@ -113,13 +113,19 @@ impl Agent {
                 .block_on(self.admin.create_topics([&topic], &options));
             return first_error(created?, RDKafkaErrorCode::TopicAlreadyExists);
         }
-        if count(existing) < declare.partitions {
-            let more = NewPartitions::new(name, declare.partitions as usize);
+        // The operator's last answer may be from before somebody else created the topic. So only the
+        // agent can keep the defaults from it.
+        let partitions = declare.partitions.declared();
+        if let Some(partitions) = partitions.filter(|wanted| count(existing) < *wanted) {
+            let more = NewPartitions::new(name, partitions as usize);
             let added = self
                 .runtime
                 .block_on(self.admin.create_partitions([&more], &options));
             // Kafka answers so if the topic has this number already.
             first_error(added?, RDKafkaErrorCode::InvalidPartitions)?;
+        }
+        if declare.retention_millis.declared().is_none() {
+            return Ok(());
         }
         // This request replaces all settings of the topic, so it repeats those that anybody has set.
         let settings = self.settings(&[name])?;

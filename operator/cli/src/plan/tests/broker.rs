@@ -51,3 +51,22 @@ fn changes_of_a_kafka_that_cannot_be_undone_or_made_are_named() {
     let warnings = &component(&document, "alone").warnings;
     assert!(warnings[0].contains("must stay 1"), "{warnings:?}");
 }
+
+#[test]
+fn only_declared_settings_of_a_topic_that_may_exist_are_named() {
+    let kafka = |topics| alone("BrokerTier", &json!({"kafka": {"topics": topics}}));
+    let notes = |before, after| {
+        let document = plan(&running(&kafka(before)), &kafka(after));
+        component(&document, "alone").notes.clone()
+    };
+    let plain = || json!([{"name": "ledger"}]);
+    let limited = || json!([{"name": "ledger", "retention": "720h"}]);
+    let deletes = "topic 'ledger' deletes its records that are older than 720h";
+    assert_eq!(notes(json!([]), plain()), [""; 0]);
+    assert_eq!(notes(limited(), plain()), [""; 0]);
+    assert_eq!(notes(plain(), limited()), [deletes]);
+    assert_eq!(
+        notes(json!([]), limited()),
+        [format!("if it exists already, {deletes}")]
+    );
+}

@@ -200,7 +200,8 @@ mod tests {
             attempts: 3,
             backoff: Duration::from_secs(1),
             max_backoff: Duration::from_secs(1),
-            keep_dead_letters: Duration::from_secs(1),
+            declares_retry: true,
+            keep_dead_letters: orlop_contract::queue::Setting::Declared(Duration::from_secs(1)),
         }]
     }
 

@@ -2,7 +2,10 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use orlop_contract::{kafka, queue::ATTEMPTS_MAX};
+use orlop_contract::{
+    kafka,
+    queue::{ATTEMPTS_MAX, Setting},
+};
 use orlop_crds::{
     BrokerTier,
     broker_tier::{DeadLetter, Kafka, Queue, RabbitMq, Topic},
@@ -194,16 +197,21 @@ fn topics(topics: &[Topic]) -> Result<Vec<kafka::Declare>, Invalid> {
             return Err(Invalid::new(field, message));
         }
         let millis = |time: orlop_crds::Duration| time.as_millis().try_into().unwrap_or(i64::MAX);
+        let partitions = bounded(&format!("{field}.partitions"), topic.partitions(), 1..=1000)?;
+        let keep = topic.dead_letter.as_ref().and_then(|letters| letters.keep);
         declared.push(kafka::Declare {
             topic: topic.name.clone(),
-            partitions: bounded(&format!("{field}.partitions"), topic.partitions(), 1..=1000)?,
-            retention_millis: millis(topic.retention()),
+            partitions: Setting::new(topic.partitions.map(|_| partitions), partitions),
+            retention_millis: Setting::new(
+                topic.retention.map(millis),
+                millis(Topic::DEFAULT_RETENTION),
+            ),
             is_for_dead_letters: false,
         });
         declared.push(kafka::Declare {
             topic: dead,
-            partitions: 1,
-            retention_millis: millis(DeadLetter::keep(topic.dead_letter.as_ref())),
+            partitions: Setting::Default(1),
+            retention_millis: Setting::new(keep.map(millis), millis(DeadLetter::DEFAULT_KEEP)),
             is_for_dead_letters: true,
         });
     }
@@ -234,11 +242,13 @@ fn declared(queue: &Queue, field: &str) -> Result<DeclaredQueue, Invalid> {
     let retry = queue.retry();
     let field = format!("{field}.retry.attempts");
     let duration = |duration: orlop_crds::Duration| Duration::from_millis(duration.as_millis());
+    let keep = queue.dead_letter.as_ref().and_then(|letters| letters.keep);
     Ok(DeclaredQueue {
         name: queue.name.clone(),
         attempts: bounded(&field, retry.attempts(), 1..=ATTEMPTS_MAX)?,
         backoff: duration(retry.backoff()),
         max_backoff: duration(retry.max_backoff()),
-        keep_dead_letters: duration(DeadLetter::keep(queue.dead_letter.as_ref())),
+        declares_retry: queue.retry.is_some(),
+        keep_dead_letters: Setting::new(keep.map(duration), duration(DeadLetter::DEFAULT_KEEP)),
     })
 }

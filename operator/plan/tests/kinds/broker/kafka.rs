@@ -1,7 +1,10 @@
 //! A BrokerTier with Kafka: its objects, its topics and its restarts.
 
 use jiff::Timestamp;
-use orlop_contract::kafka::{Declare, State, TopicState};
+use orlop_contract::{
+    kafka::{Declare, State, TopicState},
+    queue::Setting,
+};
 use orlop_crds::Reason;
 use orlop_plan::{Action, Images, KafkaReading, Kind, Object};
 use serde_json::{Value, json};
@@ -48,8 +51,8 @@ fn settled() -> (Simulation, State) {
     run(&mut simulation, &state);
     for declare in declarations(&simulation) {
         let topic = TopicState {
-            partitions: declare.partitions,
-            retention_millis: Some(declare.retention_millis),
+            partitions: declare.partitions.value(),
+            retention_millis: Some(declare.retention_millis.value()),
             records: Some(0),
             ..TopicState::default()
         };
@@ -94,12 +97,55 @@ fn partitions_are_added_and_never_removed() {
         it.tier.spec.kafka.as_mut().unwrap().topics[0].partitions = Some(count);
     };
     partitions(&mut simulation, 8);
-    assert_eq!(declarations(&simulation)[0].partitions, 8);
+    assert_eq!(
+        declarations(&simulation)[0].partitions,
+        Setting::Declared(8)
+    );
     partitions(&mut simulation, 2);
     assert_eq!(declarations(&simulation), []);
     let (reason, message) = simulation.next_ready();
     assert_eq!(reason, Reason::Available);
     assert!(message.contains("'letters' keeps 6"), "{message}");
+}
+
+#[test]
+fn an_existing_topic_keeps_each_setting_that_the_spec_does_not_have() {
+    let mut simulation = kafka(1, &json!({"name": "ledger"}));
+    simulation.pass();
+    let for_ever = TopicState {
+        partitions: 2,
+        retention_millis: Some(-1),
+        records: Some(100),
+        ..TopicState::default()
+    };
+    let topics = ["ledger", "ledger.dead"].map(|name| (name.to_owned(), for_ever.clone()));
+    let state = State {
+        nodes: 1,
+        under_replicated: 0,
+        topics: topics.into(),
+    };
+    run(&mut simulation, &state);
+    assert_eq!(declarations(&simulation), []);
+    assert_eq!(simulation.next_ready().0, Reason::Available);
+
+    for (topic, expected) in [
+        (json!({"name": "ledger", "partitions": 3}), (Some(3), None)),
+        (
+            json!({"name": "ledger", "retention": "1h"}),
+            (None, Some(3_600_000)),
+        ),
+    ] {
+        simulation.tier.spec.kafka.as_mut().unwrap().topics[0] =
+            serde_json::from_value(topic).unwrap();
+        let [change] = &declarations(&simulation)[..] else {
+            panic!("{:?}", declarations(&simulation));
+        };
+        let changed = (
+            change.partitions.declared(),
+            change.retention_millis.declared(),
+        );
+        assert_eq!(changed, expected);
+    }
 }
 
 #[test]

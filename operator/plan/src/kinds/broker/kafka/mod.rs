@@ -187,13 +187,20 @@ fn readiness(
         return Some(pass.cause(Reason::Degraded, detail).into());
     }
     let partitions = |topic: &Declare| state.topics.get(&topic.topic).map_or(0, |it| it.partitions);
-    if kafka.topics.iter().any(|it| partitions(it) < it.partitions) {
+    let is_incomplete =
+        |topic: &Declare| partitions(topic) < topic.partitions.declared().unwrap_or(1);
+    if kafka.topics.iter().any(is_incomplete) {
         return Some(pass.declaring("topics").into());
     }
     let declared = kafka.topics.iter().filter(|it| !it.is_for_dead_letters);
     let larger = declared
         .clone()
-        .find(|it| partitions(it) > it.partitions)
+        .find(|topic| {
+            topic
+                .partitions
+                .declared()
+                .is_some_and(|wanted| partitions(topic) > wanted)
+        })
         .map(|it| {
             let (name, count) = (&it.topic, partitions(it));
             format!("; partitions cannot be removed, so '{name}' keeps {count}")
@@ -206,13 +213,15 @@ fn readiness(
     Some(pass.available(&declared, counts))
 }
 
-/// The topics that are missing, or have too few partitions or another retention.
+/// The topics that are missing, or have fewer partitions or another retention than the spec declares.
 fn differing<'a>(kafka: &'a DeclaredKafka, state: &'a State) -> impl Iterator<Item = &'a Declare> {
     kafka.topics.iter().filter(|declared| {
         state.topics.get(&declared.topic).is_none_or(|topic| {
-            let retention = topic.retention_millis;
-            topic.partitions < declared.partitions
-                || retention.is_some_and(|it| it != declared.retention_millis)
+            let retentions = topic
+                .retention_millis
+                .zip(declared.retention_millis.declared());
+            Some(topic.partitions) < declared.partitions.declared()
+                || retentions.is_some_and(|(present, wanted)| present != wanted)
         })
     })
 }

@@ -51,8 +51,12 @@ pub(super) fn of_answer(
         declaring.or(change)
     };
     let declared = format!(
-        "queues declared: {declared}{}",
-        undeclared(&difference.undeclared)
+        "queues declared: {declared}{}{}",
+        remark("no longer declared, and kept", &difference.undeclared),
+        remark(
+            "not created by Orlop, and left as they are",
+            &difference.of_others
+        ),
     );
     Some(cause.map_or_else(|| pass.available(&declared, counts), Readiness::from))
 }
@@ -109,7 +113,8 @@ pub(super) fn of_members(
     Some(pass.cause(Reason::Progressing, detail))
 }
 
-fn undeclared(names: &BTreeSet<String>) -> String {
+/// Says the same about some queues. Empty without one.
+fn remark(fact: &str, names: &BTreeSet<String>) -> String {
     if names.is_empty() {
         return String::new();
     }
@@ -122,8 +127,5 @@ fn undeclared(names: &BTreeSet<String>) -> String {
         0 => String::new(),
         more => format!(" and {more} more"),
     };
-    format!(
-        "; no longer declared, and kept: {}{more}",
-        quoted.join(", ")
-    )
+    format!("; {fact}: {}{more}", quoted.join(", "))
 }

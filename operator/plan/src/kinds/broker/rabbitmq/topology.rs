@@ -1,4 +1,8 @@
 //! Desired users, policies and queues of a broker, and the actions that create them.
+//!
+//! Orlop configures each queue by a policy, and only one policy applies to a queue. So a policy for a
+//! queue that somebody else has created would replace theirs, and could let its messages expire. Orlop
+//! sets a policy before it creates a queue, and knows its own queues by that.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -6,7 +10,7 @@ use std::{
 };
 
 use orlop_contract::{
-    queue::{self, VHOST},
+    queue::{self, Setting, VHOST},
     worker::PREFETCH_MAX,
 };
 
@@ -22,9 +26,17 @@ pub(crate) struct Topology {
     pub(crate) users: BTreeMap<String, User>,
     pub(crate) permissions: BTreeMap<String, Permission>,
     /// By the name of the queue that each policy configures.
-    policies: BTreeMap<String, Policy>,
+    policies: BTreeMap<String, (Purpose, Policy)>,
     /// In the order of their declaration. A queue comes after its dead-letter queue.
     queues: Vec<String>,
+}
+
+/// What a queue is for, and whether the spec has the settings of its policy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Purpose {
+    Jobs,
+    Retries { is_declared: bool },
+    DeadLetters { is_declared: bool },
 }
 
 /// A validated queue of the spec.
@@ -34,7 +46,9 @@ pub(crate) struct DeclaredQueue {
     pub(crate) attempts: u32,
     pub(crate) backoff: Duration,
     pub(crate) max_backoff: Duration,
-    pub(crate) keep_dead_letters: Duration,
+    /// Whether the spec has `retry`. Otherwise the three values above are the defaults.
+    pub(crate) declares_retry: bool,
+    pub(crate) keep_dead_letters: Setting<Duration>,
 }
 
 /// Differences between the desired topology and the state of the broker.
@@ -47,6 +61,8 @@ pub(crate) struct TopologyDiff {
     pub(crate) conflicts: BTreeMap<String, String>,
     /// Queues that Orlop has declared and that the spec no longer has.
     pub(crate) undeclared: BTreeSet<String>,
+    /// Declared queues that Orlop has not created, and that get no policy from it.
+    pub(crate) of_others: BTreeSet<String>,
     /// Whether something is missing that clients need. Policies and permissions are replaced while
     /// their queues are in use, for example after an upgrade of the operator.
     pub(crate) is_incomplete: bool,
@@ -123,18 +139,23 @@ impl Topology {
             attempts,
             backoff,
             max_backoff,
+            declares_retry,
             keep_dead_letters,
         } = declared;
         let dead = queue::dead(name);
         self.put(
             &dead,
+            Purpose::DeadLetters {
+                is_declared: keep_dead_letters.declared().is_some(),
+            },
             [
-                ("message-ttl", milliseconds(*keep_dead_letters)),
+                ("message-ttl", milliseconds(keep_dead_letters.value())),
                 ("delivery-limit", Argument::Number(UNLIMITED)),
             ],
         );
         self.put(
             name,
+            Purpose::Jobs,
             dead_letters_to(&dead).into_iter().chain([
                 ("delivery-limit", Argument::Number(DELIVERIES_MAX)),
                 // A policy reaches existing queues too. Their consumers get the new value when
@@ -147,12 +168,20 @@ impl Topology {
             let ttl = [("message-ttl", milliseconds(delay))];
             self.put(
                 &queue::retry(name, place + 1),
+                Purpose::Retries {
+                    is_declared: *declares_retry,
+                },
                 dead_letters_to(name).into_iter().chain(ttl),
             );
         }
     }
 
-    fn put<'a>(&mut self, queue: &str, keys: impl IntoIterator<Item = (&'a str, Argument)>) {
+    fn put<'a>(
+        &mut self,
+        queue: &str,
+        purpose: Purpose,
+        keys: impl IntoIterator<Item = (&'a str, Argument)>,
+    ) {
         let policy = Policy {
             pattern: format!("^{}$", queue.replace('.', "\\.")),
             apply_to: "quorum_queues".to_owned(),
@@ -162,7 +191,7 @@ impl Topology {
                 .map(|(key, value)| (key.to_owned(), value))
                 .collect(),
         };
-        self.policies.insert(queue.to_owned(), policy);
+        self.policies.insert(queue.to_owned(), (purpose, policy));
         self.queues.push(queue.to_owned());
     }
 
@@ -170,7 +199,7 @@ impl Topology {
     /// because a message gets its time to live when it enters the queue.
     pub(crate) fn diff(&self, reading: &BrokerReading) -> TopologyDiff {
         let mut actions = Vec::new();
-        let is_own = !self.users.is_empty();
+        let is_own = self.has_own_broker();
         if is_own && !(reading.vhosts.contains(VHOST) && reading.has_quorum_default) {
             actions.push(Action::PutVhost);
         }
@@ -182,7 +211,7 @@ impl Topology {
         }
         actions.extend(self.missing_policies(reading));
         actions.extend(self.unused_policies(reading));
-        let mut conflicts = BTreeMap::new();
+        let (mut conflicts, mut of_others) = (BTreeMap::new(), BTreeSet::new());
         for name in &self.queues {
             match reading.queues.get(name) {
                 None => actions.push(Action::DeclareQueue { name: name.clone() }),
@@ -191,11 +220,24 @@ impl Topology {
                 }
             }
         }
+        for (name, (purpose, _)) in &self.policies {
+            if has_own_policy(name, reading) || self.sets_policy(name, *purpose, reading) {
+                continue;
+            }
+            if matches!(purpose, Purpose::Retries { .. }) {
+                // Without the policy, its jobs would never return for their next attempt.
+                let found = "a queue that Orlop has not created";
+                conflicts
+                    .entry(name.clone())
+                    .or_insert_with(|| found.to_owned());
+            }
+            of_others.insert(name.clone());
+        }
         let undeclared = reading
             .queues
             .keys()
             .filter(|name| !self.policies.contains_key(*name))
-            .filter(|name| reading.policies.contains_key(&policy_name(name)));
+            .filter(|name| has_own_policy(name, reading));
         let is_needed = |action: &Action| match action {
             Action::PutVhost => !reading.vhosts.contains(VHOST),
             Action::PutPermission { user, .. } => !reading.permissions.contains_key(user),
@@ -210,7 +252,30 @@ impl Topology {
             actions,
             conflicts,
             undeclared: undeclared.cloned().collect(),
+            of_others,
         }
+    }
+
+    fn has_own_broker(&self) -> bool {
+        !self.users.is_empty()
+    }
+
+    /// Whether a queue gets Orlop's policy, or the present version of it.
+    ///
+    /// On an external broker, a queue with Orlop's policy may belong to another application, whose
+    /// settings the defaults must not replace. Clients of Orlop's own broker cannot set policies, so
+    /// there only the expiry of dead letters could do harm.
+    fn sets_policy(&self, queue: &str, purpose: Purpose, reading: &BrokerReading) -> bool {
+        let (is_own_broker, is_own_queue) = (self.has_own_broker(), has_own_policy(queue, reading));
+        let is_new = !reading.queues.contains_key(queue);
+        is_new
+            || match purpose {
+                Purpose::Jobs => is_own_broker || is_own_queue,
+                Purpose::Retries { is_declared } => is_own_broker || (is_own_queue && is_declared),
+                Purpose::DeadLetters { is_declared } => {
+                    is_declared || (is_own_broker && is_own_queue)
+                }
+            }
     }
 
     fn missing_users(&self, reading: &BrokerReading) -> impl Iterator<Item = Action> {
@@ -234,13 +299,16 @@ impl Topology {
     }
 
     fn missing_policies(&self, reading: &BrokerReading) -> impl Iterator<Item = Action> {
-        self.policies.iter().filter_map(|(queue, policy)| {
-            let name = policy_name(queue);
-            (reading.policies.get(&name) != Some(policy)).then(|| Action::PutPolicy {
-                name,
-                policy: policy.clone(),
+        self.policies
+            .iter()
+            .filter_map(|(queue, (purpose, policy))| {
+                let name = policy_name(queue);
+                let differs = reading.policies.get(&name) != Some(policy);
+                (differs && self.sets_policy(queue, *purpose, reading)).then(|| Action::PutPolicy {
+                    name,
+                    policy: policy.clone(),
+                })
             })
-        })
     }
 
     /// Orlop's policies for queues that are neither declared nor exist. While a queue exists it
@@ -283,6 +351,10 @@ pub(crate) fn policy_name(queue: &str) -> String {
     format!("{PREFIX}{queue}")
 }
 
+fn has_own_policy(queue: &str, reading: &BrokerReading) -> bool {
+    reading.policies.contains_key(&policy_name(queue))
+}
+
 fn milliseconds(duration: Duration) -> Argument {
     Argument::Number(i64::try_from(duration.as_millis()).unwrap_or(i64::MAX))
 }
@@ -299,214 +371,4 @@ fn conflict(queue: &Queue) -> Option<String> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn topology(attempts: u32) -> Topology {
-        let app = User {
-            password_hash: "salted".to_owned(),
-            ..User::default()
-        };
-        let rights = Permission {
-            configure: "^$".to_owned(),
-            write: "^amq\\.default$".to_owned(),
-            read: ".*".to_owned(),
-        };
-        let jobs = DeclaredQueue {
-            name: "jobs".to_owned(),
-            attempts,
-            backoff: Duration::from_secs(2),
-            max_backoff: Duration::from_secs(5),
-            keep_dead_letters: Duration::from_hours(1),
-        };
-        Topology::new(
-            BTreeMap::from([("app".to_owned(), app)]),
-            BTreeMap::from([("app".to_owned(), rights)]),
-            &[jobs],
-        )
-    }
-
-    /// Applies an action to the simulated state of the broker.
-    fn perform(reading: &mut BrokerReading, action: Action) {
-        match action {
-            Action::PutVhost => {
-                reading.vhosts.insert(VHOST.to_owned());
-                reading.has_quorum_default = true;
-            }
-            Action::AddMember(_) | Action::RemoveMember(_) => panic!("{action:?}"),
-            Action::PutUser { name, user } => {
-                reading.users.insert(name, user);
-            }
-            Action::PutPermission { user, permission } => {
-                assert!(reading.users.contains_key(&user) && reading.vhosts.contains(VHOST));
-                reading.permissions.insert(user, permission);
-            }
-            Action::PutPolicy { name, policy } => {
-                reading.policies.insert(name, policy);
-            }
-            Action::DeletePolicy { name } => {
-                reading.policies.remove(&name);
-            }
-            Action::DeclareQueue { name } => {
-                let policy = &reading.policies[&policy_name(&name)];
-                if let Some(Argument::Text(next)) = policy.definition.get("dead-letter-routing-key")
-                {
-                    assert!(reading.queues.contains_key(next), "{name} before {next}");
-                }
-                reading.queues.insert(name, quorum());
-            }
-        }
-    }
-
-    fn quorum() -> Queue {
-        let kind = Argument::Text(QUORUM.to_owned());
-        Queue {
-            kind: QUORUM.to_owned(),
-            durable: true,
-            arguments: BTreeMap::from([(QUEUE_TYPE.to_owned(), kind)]),
-            ..Queue::default()
-        }
-    }
-
-    fn apply_all(topology: &Topology, reading: &mut BrokerReading) {
-        for action in topology.diff(reading).actions {
-            perform(reading, action);
-        }
-    }
-
-    fn number(reading: &BrokerReading, queue: &str, key: &str) -> Option<i64> {
-        match reading.policies[&policy_name(queue)].definition.get(key)? {
-            Argument::Number(number) => Some(*number),
-            other => panic!("{other:?}"),
-        }
-    }
-
-    #[test]
-    fn an_empty_broker_gets_all_queues_in_a_valid_order() {
-        let (topology, mut reading) = (topology(5), BrokerReading::default());
-        apply_all(&topology, &mut reading);
-        let queues: Vec<&str> = reading.queues.keys().map(String::as_str).collect();
-        let retries = ["jobs.retry.1", "jobs.retry.2", "jobs.retry.3"];
-        assert_eq!(queues[..2], ["jobs", "jobs.dead"]);
-        assert_eq!(queues[2..], retries);
-        let waits = retries.map(|queue| number(&reading, queue, "message-ttl"));
-        assert_eq!(waits, [Some(2_000), Some(4_000), Some(5_000)]);
-        assert_eq!(
-            number(&reading, "jobs.dead", "message-ttl"),
-            Some(3_600_000)
-        );
-    }
-
-    #[test]
-    fn a_worker_may_hold_its_jobs_until_it_has_run_all_of_them() {
-        let (topology, mut reading) = (topology(5), BrokerReading::default());
-        apply_all(&topology, &mut reading);
-        let timeout = number(&reading, "jobs", "consumer-timeout").unwrap();
-        // `concurrency: 1, prefetch: 8, timeout: 5m`, and the largest values of a WorkerPool.
-        for (prefetch, minutes) in [(8, 5), (1024, 10)] {
-            assert!(timeout >= prefetch * minutes * 60_000, "{timeout} ms");
-        }
-    }
-
-    #[test]
-    fn a_complete_broker_needs_no_action() {
-        let (topology, mut reading) = (topology(5), BrokerReading::default());
-        assert!(!topology.diff(&reading).is_declared("jobs"));
-        apply_all(&topology, &mut reading);
-        let diff = topology.diff(&reading);
-        assert_eq!(diff, TopologyDiff::default());
-        assert!(diff.is_declared("jobs"));
-    }
-
-    #[test]
-    fn deleted_queues_policies_and_users_are_created_again() {
-        let (topology, mut whole) = (topology(3), BrokerReading::default());
-        apply_all(&topology, &mut whole);
-        let mut without = vec![whole.clone(); 5];
-        without[0].queues.remove("jobs.dead");
-        without[1].policies.remove("orlop.jobs");
-        without[2].users.clear();
-        without[3].permissions.clear();
-        without[4].vhosts.clear();
-        for mut reading in without {
-            assert_eq!(topology.diff(&reading).actions.len(), 1);
-            apply_all(&topology, &mut reading);
-            assert_eq!(reading, whole);
-        }
-    }
-
-    #[test]
-    fn an_edited_policy_is_restored() {
-        let (topology, mut reading) = (topology(3), BrokerReading::default());
-        apply_all(&topology, &mut reading);
-        let whole = reading.clone();
-        reading
-            .policies
-            .get_mut("orlop.jobs")
-            .unwrap()
-            .definition
-            .insert("max-length".to_owned(), Argument::Number(1));
-        apply_all(&topology, &mut reading);
-        assert_eq!(reading, whole);
-    }
-
-    #[test]
-    fn a_broker_stays_complete_while_a_policy_of_an_existing_queue_changes() {
-        let (topology, mut reading) = (topology(3), BrokerReading::default());
-        apply_all(&topology, &mut reading);
-        let policy = reading.policies.get_mut("orlop.jobs").unwrap();
-        policy.definition.remove("consumer-timeout");
-        let diff = topology.diff(&reading);
-        assert_eq!(diff.actions.len(), 1);
-        assert!(diff.is_declared("jobs") && !diff.is_incomplete);
-    }
-
-    #[test]
-    fn a_queue_that_is_no_longer_declared_keeps_its_policy_until_it_is_deleted() {
-        let mut reading = BrokerReading::default();
-        apply_all(&topology(5), &mut reading);
-        let fewer = topology(2);
-        let diff = fewer.diff(&reading);
-        assert_eq!(diff.actions, []);
-        let undeclared: Vec<&str> = diff.undeclared.iter().map(String::as_str).collect();
-        assert_eq!(undeclared, ["jobs.retry.2", "jobs.retry.3"]);
-
-        reading.queues.remove("jobs.retry.3");
-        let name = "orlop.jobs.retry.3".to_owned();
-        assert_eq!(
-            fewer.diff(&reading).actions,
-            [Action::DeletePolicy { name }]
-        );
-    }
-
-    #[test]
-    fn a_users_policy_is_not_changed() {
-        let (topology, mut reading) = (topology(1), BrokerReading::default());
-        apply_all(&topology, &mut reading);
-        let mut foreign = reading.policies["orlop.jobs"].clone();
-        foreign.pattern = "^amq".to_owned();
-        reading.policies.insert("audit".to_owned(), foreign);
-        assert_eq!(topology.diff(&reading).actions, []);
-    }
-
-    #[test]
-    fn a_queue_with_other_properties_is_reported_and_not_changed() {
-        let topology = topology(1);
-        let mut reading = BrokerReading::default();
-        apply_all(&topology, &mut reading);
-        let jobs = reading.queues.get_mut("jobs").unwrap();
-        jobs.kind = "classic".to_owned();
-        let diff = topology.diff(&reading);
-        assert_eq!(diff.actions, []);
-        assert_eq!(diff.conflicts["jobs"], "a queue of type classic");
-        assert!(!diff.is_declared("jobs"));
-
-        *reading.queues.get_mut("jobs").unwrap() = quorum();
-        let dead = reading.queues.get_mut("jobs.dead").unwrap();
-        let ttl = ("x-message-ttl".to_owned(), Argument::Number(5));
-        dead.arguments.extend([ttl]);
-        let diff = topology.diff(&reading);
-        let found = &diff.conflicts["jobs.dead"];
-        assert_eq!(found, "a queue with the argument 'x-message-ttl'");
-    }
-}
+mod tests;
