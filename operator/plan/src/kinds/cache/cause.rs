@@ -42,6 +42,9 @@ pub enum CacheCause {
     /// The primary of a shard does not answer, and the data of its replicas is too old for an
     /// automatic failover. The user decides whether a replica is promoted.
     PromotionNeeded { shard: u16, promotion: Promotion },
+    /// Nothing records the last primary of a cache without shards, and the volumes have different
+    /// numbers of keys. Each node that has keys comes with that number.
+    CopiesDiffer(Vec<(Promotion, u64)>),
     /// A primary moves to another zone.
     BalancingZones { shard: u16 },
     /// A primary hands over because the user asks for it.
@@ -159,7 +162,8 @@ impl CacheCause {
             | Self::OwnersMissing
             | Self::ScriptRuns(_)
             | Self::PromotionNeeded { .. } => Reason::ShardLost,
-            Self::DuplicateIdentity { .. }
+            Self::CopiesDiffer(_)
+            | Self::DuplicateIdentity { .. }
             | Self::DifferentClusters { .. }
             | Self::UnexpectedKeys { .. }
             | Self::SplitSlots { .. } => Reason::DataConflict,
@@ -187,6 +191,15 @@ impl CacheCause {
                     "bring back the primary, or accept the loss with the annotation \
                      `{}: {promotion}` on the CacheTier",
                     Promotion::ANNOTATION
+                ));
+            }
+            Self::CopiesDiffer(copies) => {
+                let values = copies.iter().map(|(promotion, _)| format!("`{promotion}`"));
+                return Some(format!(
+                    "choose the node whose keys replace those of the others: annotate the CacheTier \
+                     with `{}` and {}",
+                    Promotion::ANNOTATION,
+                    values.collect::<Vec<_>>().join(" or ")
                 ));
             }
             Self::DataLost { .. } => "delete the cache with its volumes and create it again",
@@ -251,6 +264,7 @@ impl fmt::Display for CacheCause {
                  itself and may lack the last writes",
                 promotion.pod
             ),
+            Self::CopiesDiffer(copies) => f.write_str(&different_copies(copies)),
             Self::BalancingZones { shard } => {
                 write!(f, "the primary of shard {shard} moves to another zone")
             }
@@ -315,4 +329,12 @@ impl fmt::Display for CacheCause {
             ),
         }
     }
+}
+
+fn different_copies(copies: &[(Promotion, u64)]) -> String {
+    let count = |(promotion, keys): &(Promotion, u64)| format!("{} has {keys}", promotion.pod);
+    format!(
+        "the last primary is unknown, and the volumes have different numbers of keys: {}",
+        copies.iter().map(count).collect::<Vec<_>>().join(", ")
+    )
 }

@@ -250,6 +250,24 @@ fn the_user_decides_on_a_restarted_replica_while_the_primary_is_away() {
 }
 
 #[test]
+fn the_user_chooses_among_different_volumes_whose_last_primary_is_unknown() {
+    let mut run = Run::start(1);
+    run.world.sentinels = Default::default();
+    (0..2).for_each(|at| run.world.kill(at, 5));
+    // The replica has been away, and still has keys that the primary has deleted since.
+    (run.world.nodes[0].writes, run.world.nodes[1].writes) = (vec![3], vec![1, 2]);
+    (run.formation, run.due) = (None, Vec::new());
+    run.wait(100);
+    assert_eq!(run.world.primary_of_clients(), None);
+    let Some(CacheCause::CopiesDiffer(copies)) = run.cause.clone() else {
+        panic!("{:?}", run.cause);
+    };
+    run.world.shape.promotion = Some(copies[0].0.clone());
+    run.until_complete();
+    assert_eq!((run.primary(), run.lost(&[3])), (0, 0));
+}
+
+#[test]
 fn a_requested_failover_happens_once() {
     let mut run = Run::start(1);
     let epoch = match &run.world.read().nodes["cache-0-0-0"].state {

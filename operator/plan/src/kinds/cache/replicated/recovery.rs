@@ -19,10 +19,14 @@ pub(super) fn recover(group: &Group<'_>) -> Pending {
     let Some(best) = group.nodes.iter().max_by_key(|node| rank(group, node)) else {
         return absence.unwrap_or(CacheCause::Connecting).into();
     };
-    let promotion = Promotion {
-        pod: best.pod.to_owned(),
-        epoch: best.view.epoch,
-    };
+    if group.recorded.is_none()
+        && absence.is_none()
+        && !is_recent(best)
+        && let Some(pending) = choose_among_copies(group)
+    {
+        return pending;
+    }
+    let promotion = promotion_of(best);
     let is_accepted = group.shape.promotion.as_ref() == Some(&promotion);
     let has_newest_data =
         is_recent(best) || group.was_primary(best.pod) && keys(best) > 0 || absence.is_none();
@@ -40,6 +44,34 @@ pub(super) fn recover(group: &Group<'_>) -> Pending {
             promotion,
         }
         .into(),
+    }
+}
+
+/// A cache that starts from kept volumes has no record of its last primary, and Valkey does not say
+/// how old the data on a volume is. A replica that was away may well have the most keys. So if the
+/// copies differ, the user chooses the one that replaces the others. `None` if they do not.
+fn choose_among_copies(group: &Group<'_>) -> Option<Pending> {
+    let copies: Vec<_> = group.nodes.iter().filter(|node| keys(node) > 0).collect();
+    let first = keys(copies.first()?);
+    if copies.iter().all(|node| keys(node) == first) {
+        return None;
+    }
+    let accepted = group.shape.promotion.as_ref();
+    let chosen = copies
+        .iter()
+        .find(|node| accepted == Some(&promotion_of(node)));
+    Some(if let Some(node) = chosen {
+        promote(group, node, true)
+    } else {
+        let counts = copies.iter().map(|node| (promotion_of(node), keys(node)));
+        CacheCause::CopiesDiffer(counts.collect()).into()
+    })
+}
+
+fn promotion_of(node: &LiveNode<'_>) -> Promotion {
+    Promotion {
+        pod: node.pod.to_owned(),
+        epoch: node.view.epoch,
     }
 }
 
