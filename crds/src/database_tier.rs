@@ -113,8 +113,8 @@ impl DatabaseTierSpec {
 ]))]
 pub struct Postgres {
     /// Container image that is compatible with the official one of the same major version. With
-    /// `standbys`, `parameters`, `extensions`, `pooler` or `backup`, it also needs the programs that
-    /// Orlop's image has for them. Default: Orlop's image, in the version of the last restart.
+    /// `standbys`, `locale`, `parameters`, `extensions`, `pooler` or `backup`, it also needs the programs
+    /// that Orlop's image has for them. Default: Orlop's image, in the version of the last restart.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512), regex(pattern = rules::IMAGE))]
     pub image: Option<String>,
@@ -122,6 +122,12 @@ pub struct Postgres {
     /// Major version. It cannot be changed. Default: 17.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<PostgresVersion>,
+
+    /// Order of text and language of searches in a new database: `C.UTF-8`, a language such as
+    /// `de-DE`, or `C`. An existing database keeps its locale. Default: C.UTF-8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 17), regex(pattern = orlop_contract::postgres::LOCALE))]
+    pub locale: Option<String>,
 
     /// Number of copies beside the primary, spread over zones. A commit waits for one of them, they
     /// answer reads, and one takes over when the primary fails. Default: 0.

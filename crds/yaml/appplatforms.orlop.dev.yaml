@@ -2676,6 +2676,11 @@ spec:
                           minLength: 1
                           pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                           type: string
+                        locale:
+                          maxLength: 17
+                          minLength: 1
+                          pattern: ^(C|[a-z]{2,3}([-_][A-Z][a-z]{3})?([-_][A-Z]{2})?)([.](UTF-8|utf8))?$
+                          type: string
                         parameters:
                           additionalProperties:
                             maxLength: 1024

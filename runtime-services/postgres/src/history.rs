@@ -11,6 +11,7 @@ use std::{fmt, fs, io::Write as _, path::Path};
 use anyhow::{Context as _, Result};
 use jiff::Timestamp;
 use orlop_agent::files;
+use orlop_contract::postgres::DataVersion;
 
 use crate::wal::{Position, Segment};
 
@@ -55,16 +56,39 @@ impl History {
         }
     }
 
-    /// The newest history in the directory of a database. The first timeline has no file.
+    /// The newest history in the directory of a database.
     pub(crate) fn of_data(data: &Path) -> Result<Self> {
-        let log = data.join("pg_wal");
-        let timelines = files::list(&log)?;
-        match timelines.iter().filter_map(|it| timeline_of(it)).max() {
-            Some(timeline) => {
-                let text = files::read(log.join(file_name(timeline)))?;
-                Ok(Self::parse(timeline, &text))
-            }
-            None => Ok(Self::parse(1, "")),
+        let timelines = files::list(&data.join("pg_wal"))?;
+        let newest = timelines.iter().filter_map(|it| timeline_of(it)).max();
+        Self::of_timeline(data, newest.unwrap_or(1))
+    }
+
+    /// The history of one timeline in the directory of a database. The first timeline has no file.
+    pub(crate) fn of_timeline(data: &Path, timeline: u32) -> Result<Self> {
+        let file = data.join("pg_wal").join(file_name(timeline));
+        let text = (timeline > 1).then(|| files::read(file)).transpose()?;
+        Ok(Self::parse(timeline, &text.unwrap_or_default()))
+    }
+
+    /// The position at which the timeline begins.
+    pub(crate) fn start(&self) -> Position {
+        self.ancestors
+            .last()
+            .map(|(_, end)| *end)
+            .unwrap_or_default()
+    }
+
+    /// The state of a database that has followed this history up to `end`.
+    pub(crate) fn version(&self, system_id: u64, end: Position, is_standby: bool) -> DataVersion {
+        let ancestors = self.ancestors.iter();
+        DataVersion {
+            system_id,
+            ancestors: ancestors
+                .map(|(timeline, end)| (*timeline, end.0))
+                .collect(),
+            timeline: self.timeline,
+            end: end.0,
+            is_standby,
         }
     }
 

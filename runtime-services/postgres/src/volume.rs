@@ -6,6 +6,7 @@
 //! | `pgdata.new` | a database that is being created or restored; it is deleted at the next start |
 //! | `pgdata.restored.NAME` | the complete result of a Restore, which is about to replace `pgdata` |
 //! | `pgdata.before.NAME` | what that Restore has replaced, until somebody confirms it |
+//! | `pgdata.before.set-aside-TIME` | data that the primary may lack; only a person deletes it |
 //!
 //! A directory changes its meaning only by a rename, so a crash leaves no partial database.
 
@@ -17,8 +18,9 @@ use std::{
 };
 
 use anyhow::{Context as _, Result, bail};
+use jiff::Timestamp;
 use orlop_agent::files::{Usage, failed, list, remove};
-use orlop_contract::postgres::VOLUME_DIR;
+use orlop_contract::postgres::{SET_ASIDE, VOLUME_DIR};
 use tokio::time::{Instant, sleep};
 
 use crate::programs;
@@ -26,7 +28,7 @@ use crate::programs;
 const DATA: &str = "pgdata";
 const RESTORED: &str = "pgdata.restored.";
 const BEFORE: &str = "pgdata.before.";
-/// A standby's copy of another database. No Restore has this name.
+/// Where Orlop 0.2.0 has set data aside.
 const OTHER: &str = "pgdata.other";
 
 /// The processes of a pod that was deleted by force end within this time.
@@ -67,6 +69,12 @@ impl Volume {
         remove(&volume.unfinished())?;
         for name in volume.names(RESTORED)? {
             volume.swap(&name)?;
+        }
+        if root.join(OTHER).exists() {
+            volume.rename(
+                &root.join(OTHER),
+                &volume.old(&format!("{SET_ASIDE}earlier")),
+            )?;
         }
         Ok(volume)
     }
@@ -123,14 +131,20 @@ impl Volume {
             // A part of a database must not look like a whole one.
             self.rename(&self.old(name), &self.unfinished())?;
         }
-        remove(&self.unfinished())?;
-        remove(&self.root.join(OTHER))
+        remove(&self.unfinished())
     }
 
-    /// Moves away the data of a standby, which belongs to another database than the primary's.
-    pub(crate) fn set_aside(&self) -> Result<()> {
-        remove(&self.root.join(OTHER))?;
-        self.rename(&self.data(), &self.root.join(OTHER))
+    /// Deletes the database. The caller knows that the primary has all of it.
+    pub(crate) fn remove_data(&self) -> Result<()> {
+        self.rename(&self.data(), &self.unfinished())?;
+        remove(&self.unfinished())
+    }
+
+    /// Moves the database to where a Restore can bring it back from, and returns its name there.
+    pub(crate) fn set_aside(&self) -> Result<String> {
+        let name = format!("{SET_ASIDE}{}", Timestamp::now().strftime("%Y%m%d-%H%M%S"));
+        self.rename(&self.data(), &self.old(&name))?;
+        Ok(name)
     }
 
     /// The text of `pg_controldata`. It is empty without complete data.
@@ -206,8 +220,16 @@ mod tests {
             ("pgdata.new", "half"),
             ("pgdata.before.confirmed", "older"),
             ("pgdata.before.open", "old"),
+            ("pgdata.other", "foreign"),
         ];
         let found = opened("discard", &databases).await;
-        assert_eq!(found, ["pgdata: present", "pgdata.before.open: old"]);
+        assert_eq!(
+            found,
+            [
+                "pgdata: present",
+                "pgdata.before.open: old",
+                "pgdata.before.set-aside-earlier: foreign"
+            ]
+        );
     }
 }

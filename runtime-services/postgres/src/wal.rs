@@ -10,7 +10,7 @@ const SEGMENT_BITS: u32 = 24;
 
 /// Position in the log: `0/16B3748`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Position(u64);
+pub(crate) struct Position(pub(crate) u64);
 
 impl Position {
     /// Number of the file with this position.

@@ -444,11 +444,19 @@ spec:
                   image:
                     description: |-
                       Container image that is compatible with the official one of the same major version. With
-                      `standbys`, `parameters`, `extensions`, `pooler` or `backup`, it also needs the programs that
-                      Orlop's image has for them. Default: Orlop's image, in the version of the last restart.
+                      `standbys`, `locale`, `parameters`, `extensions`, `pooler` or `backup`, it also needs the programs
+                      that Orlop's image has for them. Default: Orlop's image, in the version of the last restart.
                     maxLength: 512
                     minLength: 1
                     pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
+                    type: string
+                  locale:
+                    description: |-
+                      Order of text and language of searches in a new database: `C.UTF-8`, a language such as
+                      `de-DE`, or `C`. An existing database keeps its locale. Default: C.UTF-8.
+                    maxLength: 17
+                    minLength: 1
+                    pattern: ^(C|[a-z]{2,3}([-_][A-Z][a-z]{3})?([-_][A-Z]{2})?)([.](UTF-8|utf8))?$
                     type: string
                   parameters:
                     additionalProperties:

@@ -22,6 +22,8 @@ mod external_broker;
 mod external_database;
 mod hello;
 mod kafka;
+mod kept_volumes;
+mod locales;
 mod logs;
 mod manifests;
 mod manual;

@@ -5,11 +5,13 @@ use std::{io::IsTerminal as _, time::Duration};
 use anyhow::Context as _;
 use jiff::Timestamp;
 use kube::api::{DeleteParams, Preconditions};
+use orlop_contract::postgres::{DATA_DIR, SET_ASIDE};
 use orlop_crds::{
     Restore, RestoreSpec,
+    database_tier::OldData,
     restore::{RestoreOrigin, RestorePhase, RestoreTarget},
 };
-use orlop_plan::{Images, Settings};
+use orlop_plan::{DatabaseNames, Images, Settings};
 use serde_json::json;
 
 use super::{Database, Named, task};
@@ -41,7 +43,7 @@ pub(crate) struct Args {
     /// Name that a client gave to `pg_create_restore_point`
     #[arg(long, group = "state")]
     point: Option<String>,
-    /// Bring back the data that this Restore has replaced
+    /// Bring back the data that this Restore has replaced, or that a node has set aside under this name
     #[arg(long, value_name = "RESTORE", group = "state", conflicts_with = "from")]
     undo: Option<String>,
     /// Delete the data that this Restore has replaced, and restore nothing
@@ -181,19 +183,29 @@ fn success(restore: &Target<Restore>, database: &Database) -> String {
     let result = printable(result.unwrap_or("the data is restored"));
     let mut lines = vec![format!("{} has succeeded: {result}", restore.title())];
     let mut old_data = database.status.old_data.iter();
-    if old_data.any(|data| data.restore == restore.name()) {
+    if let Some(data) = old_data.find(|data| data.restore == restore.name()) {
         lines.push("the replaced data stays on the volume".to_owned());
-        lines.extend(choices(database, restore.name()).map(|it| format!("  {it}")));
+        lines.extend(choices(database, data).map(|it| format!("  {it}")));
     }
     lines.join("\n") + "\n"
 }
 
-/// What a user can do with the data that a Restore has replaced.
-pub(super) fn choices(database: &Database, restore: &str) -> [String; 2] {
-    let command = database.command("restore");
+/// What a user can do with data that a Restore has replaced, or that a node has set aside.
+pub(super) fn choices(database: &Database, data: &OldData) -> [String; 2] {
+    let (command, name) = (database.command("restore"), &data.restore);
+    let deletion = if name.starts_with(SET_ASIDE) {
+        // It has no Restore that could be confirmed.
+        let (namespace, pod) = (
+            &database.report.namespace,
+            DatabaseNames(database.name()).pod(data.node),
+        );
+        format!("kubectl exec -n {namespace} {pod} -- rm -r {DATA_DIR}.before.{name}")
+    } else {
+        format!("{command} --confirm {name}")
+    };
     [
-        format!("to bring it back: {command} --undo {restore}"),
-        format!("to delete it:     {command} --confirm {restore}"),
+        format!("to bring it back: {command} --undo {name}"),
+        format!("to delete it:     {deletion}"),
     ]
 }
 

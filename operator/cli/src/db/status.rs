@@ -7,7 +7,7 @@ use http::Request;
 use orlop_contract::{
     HEALTH_PORT,
     backup::STATUS_PATH,
-    postgres::{NodeStatus, Role},
+    postgres::{NodeStatus, Role, SET_ASIDE},
 };
 use orlop_crds::{
     CommonStatus as _, ConditionType,
@@ -207,10 +207,15 @@ fn facts(database: &Database, summary: &Summary<'_>) -> Vec<(&'static str, Strin
     if let Some(RestoreRecord { name, step, .. }) = summary.restore {
         facts.push(("restore", format!("Restore/{name} runs, in step {step:?}")));
     }
-    for OldData { restore, .. } in summary.old_data {
-        let waits = format!("from before Restore/{restore} waits for confirmation");
-        facts.push(("old data", waits));
-        facts.extend(restore::choices(database, restore).map(|choice| ("", choice)));
+    for data in summary.old_data {
+        let name = &data.restore;
+        let state = if name.starts_with(SET_ASIDE) {
+            format!("{name} was on a node, and the primary may lack a part of it")
+        } else {
+            format!("from before Restore/{name} waits for confirmation")
+        };
+        facts.push(("old data", state));
+        facts.extend(restore::choices(database, data).map(|choice| ("", choice)));
     }
     facts
 }

@@ -1,15 +1,16 @@
 //! An upgrade from a released commit changes nothing that runs or holds data.
 
-use orlop_plan::{Cluster, Kind, Object, labels};
+use orlop_plan::{Cluster, Kind, Object, ObjectName, labels};
 use serde_json::{Value, json};
 
 use crate::{clusters::with_zones, released::ReleasedCluster};
 
-const RECORDINGS: [&str; 4] = [
+const RECORDINGS: [&str; 5] = [
     "02d7708/kinds",
     "02d7708/shop",
     "ad57d67/programs",
     "ad57d67/shop",
+    "342318f/services",
 ];
 
 /// Kinds that start pods. A new ControllerRevision is a new revision.
@@ -54,11 +55,60 @@ fn an_upgrade_restarts_nothing_in_a_cluster_to_which_new_pods_would_be_fitted() 
             assigns_users: true,
             registries: ["orlop.dev".to_owned()].into(),
             pull_secrets: vec!["login".to_owned()],
+            network: released.cluster.network.clone(),
             ..with_zones(&[""])
         };
         let mut upgraded = released.clone();
         upgraded.reconcile();
         assert_eq!(changes(&released, &upgraded), [""; 0], "{recording}");
+    }
+}
+
+/// A new template of a ready node waits for its turn, which hides it from the first test while the
+/// data service has not been polled.
+#[test]
+fn an_upgrade_changes_no_template_of_a_node_that_is_down() {
+    for recording in RECORDINGS {
+        let mut released = ReleasedCluster::read(recording);
+        released.pods.clear();
+        let mut upgraded = released.clone();
+        upgraded.reconcile();
+        assert_eq!(
+            restarted_nodes(&released, &upgraded),
+            [""; 0],
+            "{recording}"
+        );
+    }
+}
+
+#[test]
+fn a_mongodb_that_the_kernel_has_stopped_gets_the_variable_that_lets_it_start() {
+    let member = "app-docs-mongo2";
+    for (message, expected) in [
+        ("Out of memory", None),
+        (
+            "MongoDB cannot start [...] SERVER-121912 [...]",
+            Some("glibc.pthread.rseq=1"),
+        ),
+    ] {
+        let mut released = ReleasedCluster::read("342318f/services");
+        let mut pods = released.pods.iter_mut();
+        let pod = pods.find(|pod| pod.metadata.name == Some(format!("{member}-0")));
+        let status = json!({"containerStatuses": [{
+            "name": "docs", "image": "", "imageID": "", "ready": false, "restartCount": 3,
+            "state": {"waiting": {"reason": "CrashLoopBackOff"}},
+            "lastState": {"terminated": {"exitCode": 1, "message": message}},
+        }]});
+        pod.unwrap().status = serde_json::from_value(status).unwrap();
+        let mut upgraded = released.clone();
+        upgraded.reconcile();
+        let set = upgraded.objects[&ObjectName::new(Kind::StatefulSet, member)]
+            .to_value()
+            .unwrap();
+        let variable = set.pointer("/spec/template/spec/containers/0/env/0/value");
+        assert_eq!(variable.and_then(Value::as_str), expected);
+        let restarted = Vec::from_iter(expected.map(|_| member));
+        assert_eq!(restarted_nodes(&released, &upgraded), restarted);
     }
 }
 
@@ -164,13 +214,13 @@ fn a_tier_gets_the_newest_rendering_when_its_pods_start_anyway() {
         });
     }
     changed.reconcile();
-    assert_eq!(renderings(&changed), ["2"; 5]);
+    assert_eq!(renderings(&changed), ["3"; 5]);
 
     let mut without_pods = released;
     let objects = &mut without_pods.objects;
     objects.retain(|name, _| name.kind != Kind::StatefulSet);
     without_pods.reconcile();
-    assert_eq!(renderings(&without_pods), ["2"; 5]);
+    assert_eq!(renderings(&without_pods), ["3"; 5]);
 }
 
 /// The renderings of all StatefulSets. Empty for the first one.
@@ -182,6 +232,19 @@ fn renderings(cluster: &ReleasedCluster) -> Vec<&str> {
         .map(|annotations| annotations.and_then(|all| all.get(labels::RENDERING)))
         .map(|rendering| rendering.map_or("", String::as_str))
         .collect()
+}
+
+/// The StatefulSets that have another pod template.
+fn restarted_nodes(released: &ReleasedCluster, upgraded: &ReleasedCluster) -> Vec<String> {
+    let template = |cluster: &ReleasedCluster, name: &ObjectName| {
+        cluster.objects[name].to_value().unwrap()["spec"]["template"].take()
+    };
+    let sets = released
+        .objects
+        .keys()
+        .filter(|name| name.kind == Kind::StatefulSet);
+    let changed = sets.filter(|name| template(released, name) != template(upgraded, name));
+    changed.map(|name| name.name.clone()).collect()
 }
 
 /// Everything that an upgrade must not change, but has.
@@ -223,6 +286,10 @@ fn changes(released: &ReleasedCluster, upgraded: &ReleasedCluster) -> Vec<String
 fn fixed_fields(kind: Kind, object: &Value) -> &'static [&'static str] {
     let name = object["metadata"]["name"].as_str().unwrap();
     let owner = object["metadata"]["labels"][labels::OWNER_KIND].as_str();
+    // An upgrade replaces the pods of the edge, of a cache's proxy, of the agent of a Kafka and of
+    // the backup server of a MongoDB.
+    let is_replaced = matches!(owner, Some("AppPlatform" | "BrokerTier" | "CacheTier"))
+        || name.ends_with("-mongo-backup");
     match kind {
         Kind::StatefulSet => &[
             "/spec/replicas",
@@ -230,10 +297,7 @@ fn fixed_fields(kind: Kind, object: &Value) -> &'static [&'static str] {
             "/spec/template",
             "/spec/volumeClaimTemplates",
         ],
-        // An upgrade replaces the pods of the edge and of a cache's proxy one by one.
-        Kind::Deployment if matches!(owner, Some("AppPlatform" | "CacheTier")) => {
-            &["/spec/replicas", "/spec/selector"]
-        }
+        Kind::Deployment if is_replaced => &["/spec/replicas", "/spec/selector"],
         Kind::Deployment => &["/spec/replicas", "/spec/selector", "/spec/template"],
         Kind::ControllerRevision => &["/data", "/revision"],
         // Kubernetes starts a run at once if a new schedule has a time since the last run.

@@ -14,6 +14,7 @@ mod edge;
 mod edits;
 mod environments;
 mod jobs;
+mod kept_volumes;
 #[path = "../simulator/api_server/merge.rs"]
 mod merge;
 mod mongodb;

@@ -163,7 +163,12 @@ impl Nodes {
     }
 
     /// Sets or removes an annotation of Patroni, and returns its last value.
-    fn annotate(&mut self, config_map: &str, name: &str, value: Option<String>) -> Option<String> {
+    pub(crate) fn annotate(
+        &mut self,
+        config_map: &str,
+        name: &str,
+        value: Option<String>,
+    ) -> Option<String> {
         let mut children = self.simulation.observed.children.iter_mut();
         let object = children.find(|it| it.name().name == format!("hold-patroni-{config_map}"))?;
         let annotations = object.metadata_mut().annotations.get_or_insert_default();

@@ -534,6 +534,7 @@ spec:
       standbys: 2
       parameters: {disk: 64MB}
       extensions: [vector]
+      locale: de-DE
       pooler: {connections: 10}
     backup:
       schedule: 30 3 * * *

@@ -6,10 +6,12 @@
 //! Each job gets its configuration as JSON in the variable [`CONFIG`], so that the configuration
 //! changes together with the pod.
 
+mod content;
 mod jobs;
+mod locale;
 mod node;
 
-pub use self::{jobs::*, node::*};
+pub use self::{content::*, jobs::*, locale::*, node::*};
 
 /// Variable with the configuration.
 pub const CONFIG: &str = "ORLOP_POSTGRES";

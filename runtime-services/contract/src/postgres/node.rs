@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::{Content, Locale};
 use crate::backup::Space;
 
 /// `POST` to the primary: commits an empty transaction and archives the log up to it.
@@ -17,17 +18,26 @@ pub const PRIMARY: &str = "primary";
 pub const STANDBY: &str = "standby";
 /// Label of the pods and the ConfigMaps of one Patroni cluster. Its value is [`Patroni::scope`].
 pub const SCOPE_LABEL: &str = "orlop.dev/patroni";
+/// Annotation on Patroni's ConfigMap `<scope>-sync`, with the name of a pod. While that ConfigMap
+/// names no primary, only this node may start PostgreSQL.
+pub const FIRST_NODE: &str = "orlop.dev/first-node";
+/// Start of a name in [`NodeState::old_data`] that no Restore has given. A node has moved this data
+/// aside before it copied the primary's, because the primary may lack a part of it.
+pub const SET_ASIDE: &str = "set-aside-";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct NodeConfig {
     /// Name of the pod.
     pub name: String,
-    /// Only node 0 creates a database. Of equally complete standbys, the lowest one is promoted.
+    /// Of equally complete standbys, the lowest one is promoted.
     pub index: u8,
     /// Settings of the user. The agent leaves out those that PostgreSQL rejects.
     pub parameters: BTreeMap<String, String>,
     pub extensions: Vec<String>,
+    /// The declared locale. Without one, the configuration is that of the nodes that run already.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub locale: Option<Locale>,
     /// Host of the backup server, which gets the write-ahead log.
     pub backup_host: Option<String>,
     /// Connections of PgBouncer to PostgreSQL. `None` without PgBouncer.
@@ -63,13 +73,15 @@ pub struct NodeState {
     pub space: Space,
     /// Whether the volume has no database.
     pub is_empty: bool,
+    /// What the volume has, while the node waits for the choice of the [`FIRST_NODE`].
+    pub content: Option<Content>,
     /// Whether the node sends its log to a backup server.
     pub has_archive: bool,
     /// Whether a part of the log has waited too long for the archive.
     pub is_archive_late: bool,
-    /// Why PostgreSQL has rejected parameters or extensions, one sentence for each.
+    /// Why PostgreSQL runs without parameters, extensions or the locale, one sentence for each.
     pub rejected: Vec<String>,
-    /// Restores whose replaced data is on this node's volume.
+    /// Restores whose replaced data is on this node's volume, and data that was [`SET_ASIDE`].
     pub old_data: Vec<String>,
     /// Identifier of the database, which all its copies and backups share.
     pub system_id: Option<u64>,

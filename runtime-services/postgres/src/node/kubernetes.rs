@@ -1,4 +1,4 @@
-//! The three requests that a node sends to the API server, with the rights that Patroni has.
+//! The requests that a node sends to the API server, with the rights that Patroni has.
 
 use std::{env, net::SocketAddr};
 
@@ -12,7 +12,7 @@ use hyper_util::{
     rt::TokioExecutor,
 };
 use orlop_agent::files;
-use orlop_contract::postgres::{PRIMARY, Patroni, ROLE_LABEL, SCOPE_LABEL};
+use orlop_contract::postgres::{FIRST_NODE, PRIMARY, Patroni, ROLE_LABEL, SCOPE_LABEL};
 use rustls::{
     ClientConfig, RootCertStore,
     pki_types::{CertificateDer, pem::PemObject as _},
@@ -30,12 +30,20 @@ pub(super) struct Api<'a> {
     cluster: &'a Patroni,
 }
 
-/// What Patroni's ConfigMap says about the database.
-pub(super) struct Registration {
-    /// UID of the ConfigMap. It is created again after each restore.
+/// What Patroni's ConfigMaps say about the database. Nodes have the names of their pods.
+pub(super) struct Record {
+    /// UID of the ConfigMap with the primary and its voters. It is created again after each restore.
     pub(super) uid: String,
-    /// `None` until the first node has started.
-    pub(super) system_id: Option<u64>,
+    /// UID of the ConfigMap with the settings.
+    pub(super) config_uid: String,
+    /// Whether a node has registered the identifier of a database.
+    pub(super) has_database: bool,
+    /// The last primary.
+    pub(super) writer: Option<String>,
+    /// The standbys of which one has confirmed each commit of the writer.
+    pub(super) voters: Vec<String>,
+    /// The node that may start while there is no writer.
+    pub(super) first: Option<String>,
 }
 
 impl<'a> Api<'a> {
@@ -61,14 +69,21 @@ impl<'a> Api<'a> {
         })
     }
 
-    pub(super) async fn registration(&self) -> Result<Registration> {
-        let path = format!("configmaps/{}-config", self.cluster.scope);
-        let object = self.send(Method::GET, &path, None).await?;
-        let metadata = &object["metadata"];
-        let system_id = metadata["annotations"]["initialize"].as_str();
-        Ok(Registration {
-            uid: metadata["uid"].as_str().unwrap_or_default().to_owned(),
-            system_id: system_id.and_then(|text| text.parse().ok()),
+    pub(super) async fn record(&self) -> Result<Record> {
+        let metadata = async |suffix: &str| {
+            let path = format!("configmaps/{}-{suffix}", self.cluster.scope);
+            anyhow::Ok(self.send(Method::GET, &path, None).await?["metadata"].take())
+        };
+        let (sync, config) = (metadata("sync").await?, metadata("config").await?);
+        let text = |value: &Value| Some(value.as_str().filter(|text| !text.is_empty())?.to_owned());
+        let voters = text(&sync["annotations"]["sync_standby"]).unwrap_or_default();
+        Ok(Record {
+            uid: text(&sync["uid"]).unwrap_or_default(),
+            config_uid: text(&config["uid"]).unwrap_or_default(),
+            has_database: text(&config["annotations"]["initialize"]).is_some(),
+            writer: text(&sync["annotations"]["leader"]),
+            voters: voters.split(',').map(str::to_owned).collect(),
+            first: text(&sync["annotations"][FIRST_NODE]),
         })
     }
 

@@ -1,6 +1,8 @@
 //! One node of a database: PostgreSQL, and beside it what its configuration asks for.
 
 mod archive;
+mod copies;
+mod joining;
 mod kubernetes;
 mod monitor;
 mod patroni;
@@ -38,9 +40,8 @@ use crate::{
     volume::{self, Volume},
 };
 
-/// Collations of the C library and of ICU may change with the image and corrupt indexes.
-/// PostgreSQL's built-in collations do not change (documentation, 23.1.4). Checksums detect disk
-/// errors, and `pg_rewind` needs them.
+/// Checksums detect disk errors, and `pg_rewind` needs them. The locale is that of the templates. The
+/// clients' database gets [its own](orlop_contract::postgres::Locale).
 const INITDB_ARGS: &str = "--data-checksums --encoding=UTF8 --locale=C --locale-provider=builtin \
                            --builtin-locale=C.UTF-8 --username=postgres --auth=scram-sha-256";
 /// Pause between two attempts to start on a full volume.
@@ -64,7 +65,7 @@ impl Node {
         self.status.borrow().state.role
     }
 
-    /// Reports a parameter or an extension that does not work.
+    /// Reports a parameter, an extension or a locale that does not apply.
     fn reject(&self, sentence: String) {
         tracing::warn!(cause = sentence, "a setting is left out");
         self.status.send_modify(|status| {
@@ -180,10 +181,10 @@ async fn checkpoint() -> Result<()> {
 async fn prepare(node: &Node) -> Result<(Command, Signal)> {
     let (config, data) = (&node.config, node.volume.data());
     let is_first = match &config.patroni {
-        Some(cluster) => patroni::join(node, cluster).await?,
+        Some(cluster) => joining::join(node, cluster).await?,
         None => true,
     };
-    if is_first && config.index == 0 && !node.volume.has_data() {
+    if is_first && !node.volume.has_data() {
         create_database(&node.volume).await?;
     }
     if data.exists() {

@@ -8,7 +8,9 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::Client;
 
 use super::{
-    Node, archive, patroni,
+    Node, archive,
+    copies::DataCopy,
+    patroni,
     setup::{self, Passwords},
 };
 use crate::{history::History, sql};
@@ -151,7 +153,7 @@ impl Monitor {
         let cluster = node.config.patroni.as_ref();
         let cluster = cluster.filter(|_| is_broken || reading.role == Role::Detached);
         let has_primary = match cluster {
-            Some(cluster) => patroni::primary_id(cluster).await.is_some(),
+            Some(cluster) => DataCopy::of_primary(cluster).await.is_some(),
             None => false,
         };
         if !has_primary {

@@ -21,63 +21,21 @@ use serde_json::{Value, json};
 use tokio::{
     io::{AsyncBufReadExt as _, BufReader},
     process::{ChildStderr, Command},
-    time::{Instant, sleep, timeout},
+    time::{Instant, sleep},
 };
 
 use super::{Node, kubernetes::Api, settings};
-use crate::{http, programs, sql};
+use crate::{http, programs};
 
 const CONFIG_FILE: &str = "/tmp/patroni.yml";
 /// User of Patroni's own HTTP interface.
 const API_USER: &str = "orlop";
-/// File on the volume with the UID of the ConfigMap under which the node got its data.
-const JOINED_FILE: &str = "patroni.uid";
-/// Pause between two attempts to reach the API server.
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// Time for which Patroni may hang before the container is restarted. Its lock lasts 20 s.
 const HUNG_MAX: Duration = Duration::from_secs(40);
 const SUPERVISION_INTERVAL: Duration = Duration::from_millis(500);
 const LIVENESS_INTERVAL: Duration = Duration::from_secs(5);
 /// Time between the restarts of two nodes for a lower limit.
 const RESTART_DISTANCE: Duration = Duration::from_secs(15);
-/// Longest query on the primary.
-const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// Returns whether no node has started yet.
-///
-/// A volume can have data from before a restore, or from an earlier time with standbys. It is
-/// removed if the primary answers, and Patroni copies the present data.
-pub(super) async fn join(node: &Node, cluster: &Patroni) -> Result<bool> {
-    let api = Api::new(cluster)?;
-    let registration = loop {
-        match api.registration().await {
-            Ok(registration) => break registration,
-            Err(error) => {
-                let error = format!("{error:#}");
-                tracing::warn!(error, "failed to read Patroni's ConfigMap");
-                sleep(RETRY_PAUSE).await;
-            }
-        }
-    };
-    let (volume, file) = (&node.volume, node.volume.file(JOINED_FILE));
-    if file.exists() && files::read(&file)? == registration.uid {
-        return Ok(registration.system_id.is_none());
-    }
-    if let Some(system_id) = registration.system_id.filter(|_| volume.has_data()) {
-        if primary_id(cluster).await != Some(system_id) {
-            return Ok(false);
-        }
-        tracing::info!("the data is older than this set of nodes, and is copied again");
-        if volume.control().await?.contains(&system_id.to_string()) {
-            volume.rename(&volume.data(), &volume.unfinished())?;
-            files::remove(&volume.unfinished())?;
-        } else {
-            volume.set_aside()?;
-        }
-    }
-    files::write(&file, &registration.uid)?;
-    Ok(registration.system_id.is_none())
-}
 
 /// Writes the configuration of this node.
 pub(super) fn command(config: &NodeConfig, cluster: &Patroni) -> Result<Command> {
@@ -151,23 +109,6 @@ pub(super) async fn copy_log(log: ChildStderr) {
             eprintln!("{line}");
         }
     }
-}
-
-/// Identifier of the database behind the Service of the primary. `None` if no primary answers.
-pub(super) async fn primary_id(cluster: &Patroni) -> Option<u64> {
-    let read = async {
-        let mut config = tokio_postgres::Config::new();
-        config.host(&cluster.primary_host).port(PORT);
-        config.user(REPLICATION_USER).dbname("postgres");
-        config.password(files::secret(KEYS_DIR, REPLICATION_PASSWORD)?);
-        let query =
-            "select system_identifier from pg_control_system() where not pg_is_in_recovery()";
-        let client = sql::connect(&mut config).await?;
-        let row = timeout(QUERY_TIMEOUT, client.query_typed_one(query, &[])).await??;
-        anyhow::Ok(row.try_get::<_, i64>(0)?.cast_unsigned())
-    };
-    let failed = |error: &_| tracing::debug!(error = format!("{error:#}"), "no primary answers");
-    read.await.inspect_err(failed).ok()
 }
 
 /// Asks Patroni to replace the data by a copy of the primary's. It refuses on the primary, without

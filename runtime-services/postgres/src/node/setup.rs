@@ -4,7 +4,10 @@ use anyhow::Result;
 use orlop_agent::files;
 use orlop_contract::{
     backup::KEYS_DIR,
-    postgres::{AUTH_DIR, DATABASE, REPLICATION_PASSWORD, REPLICATION_USER, USER, USER_PASSWORD},
+    postgres::{
+        AUTH_DIR, DATABASE, Locale, REPLICATION_PASSWORD, REPLICATION_USER, TEXT_SEARCH, USER,
+        USER_PASSWORD,
+    },
 };
 use tokio_postgres::Client;
 
@@ -39,11 +42,7 @@ impl Passwords {
 /// name restore points.
 pub(super) async fn run(node: &Node, client: &Client, passwords: &Passwords) -> Result<()> {
     role(client, USER, "login", &passwords.user).await?;
-    let find = format!("select from pg_database where datname = '{DATABASE}'");
-    if client.query_typed(&find, &[]).await?.is_empty() {
-        let create = format!("create database {DATABASE} owner {USER}");
-        client.batch_execute(&create).await?;
-    }
+    database(node, client).await?;
     if node.config.patroni.is_some() {
         let password = &passwords.replication;
         role(client, REPLICATION_USER, "login replication", password).await?;
@@ -68,6 +67,44 @@ pub(super) async fn run(node: &Node, client: &Client, passwords: &Passwords) -> 
             }
             created => created?,
         }
+    }
+    Ok(())
+}
+
+/// Creates the clients' database with the declared locale. An existing one keeps its own.
+async fn database(node: &Node, client: &Client) -> Result<()> {
+    let declared = node.config.locale.as_ref();
+    let find = format!(
+        "select datctype, case when datlocprovider = 'i' then datlocale end, (
+            select split_part(setting, '=', 2) from pg_db_role_setting, unnest(setconfig) as setting
+            where setdatabase = pg_database.oid and setrole = 0 and starts_with(setting, '{TEXT_SEARCH}='))
+        from pg_database where datname = '{DATABASE}'"
+    );
+    if client.query_typed(&find, &[]).await?.is_empty() {
+        let locale = declared.cloned().unwrap_or_default();
+        client.batch_execute(&locale.create_database()).await?;
+    }
+    let found = client.query_typed_one(&find, &[]).await?;
+    let locale = Locale::of_database(found.try_get(0)?, found.try_get(1)?);
+    if let Some(declared) = declared.filter(|declared| **declared != locale) {
+        node.reject(format!(
+            "the locale '{declared}': the database was created with '{locale}', which cannot change"
+        ));
+    }
+    // The language of searches is a setting of the database, so that it stays with the data. Such a
+    // setting would hide one in `parameters`. A value that the owner has set is left alone.
+    let change = match (
+        found.try_get::<_, Option<String>>(2)?,
+        node.config.parameters.contains_key(TEXT_SEARCH),
+    ) {
+        (None, false) => locale.set_text_search(),
+        (present @ Some(_), true) if present == locale.text_search() => {
+            Some(format!("alter database {DATABASE} reset {TEXT_SEARCH}"))
+        }
+        _ => None,
+    };
+    if let Some(statement) = change {
+        client.batch_execute(&statement).await?;
     }
     Ok(())
 }

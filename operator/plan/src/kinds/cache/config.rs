@@ -94,7 +94,7 @@ pub(super) fn conf(cache: &ValidatedCache) -> String {
     };
     match cache.rendering {
         Rendering::V1 => text,
-        Rendering::V2 => {
+        Rendering::V2 | Rendering::V3 => {
             let directives = text.lines().filter(|line| !line.starts_with('#'));
             let directives: String = directives.flat_map(|line| [line, "\n"]).collect();
             let buffer = sizes::replica_buffer(cache.memory);
@@ -226,7 +226,7 @@ fn users_of_cluster(passwords: &Passwords<'_>, rendering: Rendering, further: &s
     let replica = ["ping", "psync", "replconf"];
     let (of_operator, of_replica) = match rendering {
         Rendering::V1 => ("-@all", "-@all"),
-        Rendering::V2 => (OPERATOR_MOVES, REPLICA_MOVES),
+        Rendering::V2 | Rendering::V3 => (OPERATOR_MOVES, REPLICA_MOVES),
     };
     // Commands of cluster clients. Some of them belong to the category `@dangerous`.
     let applications = [

@@ -80,7 +80,7 @@ pub(super) fn resources(memory: u64, rendering: Rendering) -> Resources {
     let limit = match rendering {
         Rendering::V1 => memory + memory / 2 + OVERHEAD,
         // Valkey counts neither fragmentation nor the replication buffer.
-        Rendering::V2 => 2 * memory + replica_buffer(memory) + OVERHEAD,
+        Rendering::V2 | Rendering::V3 => 2 * memory + replica_buffer(memory) + OVERHEAD,
     };
     let bytes = |bytes: u64| Some(Quantity::new(bytes.to_string()));
     Resources {

@@ -55,7 +55,7 @@ pub(super) fn of_own(pass: Pass<'_>, password: &str, keys: &Keys, start: Start) 
     ]);
     let read_uri = uri(&read_host, PORT);
     // A changed binding releases the services that read it, which an upgrade must not cause.
-    if start == Start::Agent {
+    if start.has_agent {
         entries.insert(READ_URI, read_uri.clone());
         entries.extend(keys.authority().map(|it| (AUTHORITY, it.clone())));
     }

@@ -81,8 +81,8 @@ impl<'a> Builder<'a> {
             ..ConfigMap::default()
         };
         let mut objects = vec![self.credentials.auth(tier, BTreeMap::new()).into()];
-        if start != Start::Agent {
-            objects.push(entry_point::statements(tier, &self.credentials).into());
+        if !start.has_agent {
+            objects.push(entry_point::statements(tier, &self.credentials, start.rendering).into());
         }
         objects.extend([self.keys.secret(tier).into(), config.into()]);
         objects.extend(self.services(start).map(Object::from));
@@ -97,7 +97,7 @@ impl<'a> Builder<'a> {
     /// The Services of all nodes, of the primary, and for reads.
     fn services(&self, start: Start) -> [Service; 3] {
         let (tier, postgres) = (self.pass.tier, self.pass.postgres);
-        let role = |role| (start == Start::Agent).then_some(role);
+        let role = |role| start.has_agent.then_some(role);
         let mut ports = vec![POSTGRES];
         ports.extend(postgres.pool_size.map(|_| POOLER));
         if postgres.backup.is_some() {
@@ -129,7 +129,7 @@ impl<'a> Builder<'a> {
         // nothing, and the server reads the settings for it at its next start.
         let files = settings::files(postgres, &storage.size, runner.start);
         let config = json!([files, self.credentials.fingerprint()]);
-        let rendering = runner.start.rendering();
+        let rendering = runner.start.rendering;
         let shared_memory = Quantity(format!("{}Mi", settings::shared_memory_mib(postgres)));
         // The selector of node 0 is from the time before standbys, and cannot be changed.
         let own_label = (index > 0).then(|| (labels::NODE_INDEX.to_owned(), index.to_string()));
@@ -146,15 +146,17 @@ impl<'a> Builder<'a> {
                 Mounted::config_map(tier.object_name(CONFIG), CONFIG_DIR),
                 Mounted::secret(tier.object_name(AUTH), AUTH_DIR),
             ],
-            config: match runner.start {
-                Start::EntryPoint(_) => diff::fingerprint(&config),
-                Start::Agent => self.keys.fingerprint(&config),
+            config: if runner.start.has_agent {
+                self.keys.fingerprint(&config)
+            } else {
+                diff::fingerprint(&config)
             },
             ..agent::base(&runner.image, &postgres.pods, runner.resources.as_ref())
         };
-        match runner.start {
-            Start::EntryPoint(_) => entry_point::node(tier, node).stateful_set(tier),
-            Start::Agent => self.with_agent(index, node),
+        if runner.start.has_agent {
+            self.with_agent(index, node)
+        } else {
+            entry_point::node(tier, node).stateful_set(tier)
         }
     }
 
@@ -166,6 +168,7 @@ impl<'a> Builder<'a> {
             index,
             parameters: postgres.parameters.clone(),
             extensions: postgres.extensions.clone(),
+            locale: postgres.locale.clone(),
             backup_host: postgres.backup.as_ref().map(|_| pass.host(&names.backup())),
             pool_size: postgres.pool_size,
             patroni: self.layout.has_patroni.then(|| Patroni {

@@ -8,10 +8,10 @@ use k8s_openapi::{
     api::core::v1::{EnvVar, ExecAction, Probe, Secret},
 };
 use orlop_contract::postgres::{
-    AUTH_DIR, CONFIG_DIR, DATA_DIR, DATABASE, SUPERUSER_PASSWORD, USER, USER_PASSWORD,
+    AUTH_DIR, CONFIG_DIR, DATA_DIR, DATABASE, Locale, SUPERUSER_PASSWORD, USER, USER_PASSWORD,
 };
 
-use crate::kinds::tier::{Credentials, DataNodes, Mounted, Tier};
+use crate::kinds::tier::{Credentials, DataNodes, Mounted, Rendering, Tier};
 
 /// Suffix of the Secret with the SQL files.
 pub(super) const STATEMENTS: &str = "statements";
@@ -22,9 +22,8 @@ const CREATE: &str = "10-create.sql";
 /// File that sets the clients' password. Orlop's image runs it at every start, so that the password
 /// in the Secret is always valid.
 const PASSWORD: &str = "20-password.sql";
-/// Collations of the C library and of ICU may change with the image and corrupt indexes.
-/// PostgreSQL's built-in collations do not change (documentation, 23.1.4). Checksums detect disk
-/// errors.
+/// Checksums detect disk errors. The locale is that of the templates, and the clients' database gets
+/// [its own](Locale).
 const INITDB_ARGS: &str = "--data-checksums --encoding=UTF8 --locale=C --locale-provider=builtin \
                            --builtin-locale=C.UTF-8";
 
@@ -43,14 +42,25 @@ pub(super) fn node<'a>(tier: &Tier, mut node: DataNodes<'a>) -> DataNodes<'a> {
 
 /// The SQL files. The clients' role owns their database and has no other rights. Passwords consist
 /// of letters and digits, so they need no escaping.
-pub(super) fn statements(tier: &Tier, credentials: &Credentials) -> Secret {
+pub(super) fn statements(tier: &Tier, credentials: &Credentials, rendering: Rendering) -> Secret {
     let password = credentials.get(USER_PASSWORD);
+    let database = match rendering {
+        // Orlop's images of that time lack the default locale.
+        Rendering::V1 | Rendering::V2 => format!("CREATE DATABASE \"{DATABASE}\" OWNER \"{USER}\""),
+        Rendering::V3 => {
+            let locale = Locale::default();
+            let statements = [Some(locale.create_database()), locale.set_text_search()];
+            statements
+                .into_iter()
+                .flatten()
+                .collect::<Vec<_>>()
+                .join(";\n")
+        }
+    };
     let data = [
         (
             CREATE,
-            format!(
-                "CREATE ROLE \"{USER}\" LOGIN;\nCREATE DATABASE \"{DATABASE}\" OWNER \"{USER}\";\n"
-            ),
+            format!("CREATE ROLE \"{USER}\" LOGIN;\n{database};\n"),
         ),
         (
             PASSWORD,

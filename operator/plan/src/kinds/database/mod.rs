@@ -13,6 +13,7 @@ mod binding;
 mod build;
 mod entry_point;
 mod external;
+mod first_node;
 pub(crate) mod flows;
 pub(crate) mod keys;
 mod login;
@@ -100,6 +101,7 @@ impl Reconcile for DatabaseTier {
         let nodes = (0..=pass.postgres.standbys).chain(pass.existing());
         let pods = nodes.map(|node| pass.names().pod(node));
         let mut claims = pass.postgres.volumes.claims(pods, observed);
+        claims.extend(first_node::claims(pass));
         claims.extend(restoring::claim(pass));
         claims.extend(pass.backups().and_then(Backups::claim_name));
         claims

@@ -5,10 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use orlop_contract::postgres::SCOPE_LABEL;
-
-use super::{pass::Pass, patroni::State, restoring::Stage};
-use crate::{kinds::tier::restarts::Restarts, kube::metadata};
+use super::{first_node::FirstNode, pass::Pass, patroni::State, restoring::Stage};
+use crate::kinds::tier::restarts::Restarts;
 
 #[derive(Clone, Debug)]
 pub(super) struct Layout {
@@ -29,18 +27,20 @@ pub(super) enum Turn {
 }
 
 impl Layout {
-    pub(super) fn of(pass: Pass<'_>, state: &State, restore: Stage<'_>) -> Self {
+    pub(super) fn of(
+        pass: Pass<'_>,
+        state: &State,
+        first: &FirstNode<'_>,
+        restore: Stage<'_>,
+    ) -> Self {
         let standbys = pass.postgres.standbys;
         let leader = state.leader.filter(|leader| pass.is_ready(*leader));
-        let is_plain = pass.stateful_set(0).is_some_and(|set| {
-            let pod = set
-                .spec
-                .as_ref()
-                .and_then(|it| it.template.metadata.as_ref());
-            pod.is_none_or(|pod| metadata::label(pod, SCOPE_LABEL).is_none())
-        });
+        let is_plain = pass.is_plain();
         let mut nodes = BTreeSet::from([0]);
         nodes.extend(restore.node());
+        if state.writer.is_none() {
+            nodes.extend(first.nodes());
+        }
         // A standby copies its data from a primary that runs with Patroni.
         let may_start = |node: &u8| state.writer.is_some() || pass.stateful_set(*node).is_some();
         nodes.extend((1..=standbys).filter(may_start));

@@ -1,9 +1,14 @@
 //! What all parts of the plan for a database with nodes read.
 
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod};
+use orlop_contract::postgres::SCOPE_LABEL;
 
 use super::{Names, agent::Agent, backups::Backups, validate::ValidatedPostgres};
-use crate::{Observed, kinds::tier::Tier, kube::diagnosis};
+use crate::{
+    Observed,
+    kinds::tier::Tier,
+    kube::{diagnosis, metadata},
+};
 
 #[derive(Clone, Copy)]
 pub(super) struct Pass<'a> {
@@ -46,6 +51,17 @@ impl<'a> Pass<'a> {
     pub(super) fn is_ready(self, node: u8) -> bool {
         let pod = self.pod(node);
         pod.is_some_and(|pod| diagnosis::is_ready(pod) && pod.metadata.deletion_timestamp.is_none())
+    }
+
+    /// Whether node 0 has a StatefulSet without Patroni.
+    pub(super) fn is_plain(self) -> bool {
+        self.stateful_set(0).is_some_and(|set| {
+            let pod = set
+                .spec
+                .as_ref()
+                .and_then(|spec| spec.template.metadata.as_ref());
+            pod.is_none_or(|pod| metadata::label(pod, SCOPE_LABEL).is_none())
+        })
     }
 
     /// The nodes that have a StatefulSet.

@@ -2,8 +2,8 @@
 //!
 //! Patroni keeps its lock and its state in the annotations of four ConfigMaps, and needs no operator
 //! for a failover. The operator creates them, so that Patroni needs no right to create objects, and
-//! writes three annotations: the settings, the request for a switchover, and an empty lock once its
-//! holder has ended.
+//! writes four annotations: the settings, the node that starts first, the request for a switchover, and
+//! an empty lock once its holder has ended.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use k8s_openapi::{
     },
     apimachinery::pkg::apis::meta::v1::LabelSelector,
 };
-use orlop_contract::postgres::SCOPE_LABEL;
+use orlop_contract::postgres::{FIRST_NODE, SCOPE_LABEL};
 use serde_json::{Value, json};
 
 use super::{Names, pass::Pass, settings};
@@ -47,7 +47,7 @@ const SHARED_PARAMETERS: [&str; 9] = [
     "wal_level",
 ];
 
-/// What Patroni has written.
+/// What Patroni's ConfigMaps say.
 #[derive(Clone, Debug, Default)]
 pub(super) struct State {
     /// The node that holds the lock.
@@ -58,6 +58,8 @@ pub(super) struct State {
     pub(super) writer: Option<u8>,
     /// The standbys of which one has confirmed each commit of the writer.
     pub(super) voters: Vec<u8>,
+    /// The node that the operator or the user has chosen to [start first](super::first_node).
+    pub(super) first: Option<u8>,
 }
 
 impl State {
@@ -69,6 +71,7 @@ impl State {
             since: annotation(pass, LEADER, "acquireTime").map(str::to_owned),
             writer: annotation(pass, SYNC, LEADER).and_then(node),
             voters: voters.split(',').filter_map(node).collect(),
+            first: annotation(pass, SYNC, FIRST_NODE).and_then(node),
         }
     }
 }
@@ -104,11 +107,12 @@ pub(super) fn runs(pass: Pass<'_>) -> bool {
     pods.any(|pod| metadata::label(&pod.metadata, SCOPE_LABEL).is_some())
 }
 
-/// `switchover`: whether the leader must give its lock to a standby. `restore`: UID of the Restore
-/// whose data is about to start.
+/// `first`: the node that may start while there is no writer. `switchover`: whether the leader must
+/// give its lock to a standby. `restore`: UID of the Restore whose data is about to start.
 pub(super) fn config_maps(
     pass: Pass<'_>,
     state: &State,
+    first: Option<u8>,
     switchover: bool,
     restore: Option<&str>,
 ) -> [Object; 4] {
@@ -120,7 +124,7 @@ pub(super) fn config_maps(
     let annotations = [
         (CONFIG, Some((CONFIG, shared_settings(pass).to_string()))),
         (LEADER, is_free.then(|| (LEADER, String::new()))),
-        (SYNC, None),
+        (SYNC, first.map(|node| (FIRST_NODE, pass.names().pod(node)))),
         (FAILOVER, requested.map(|pod| (LEADER, pod))),
     ];
     annotations.map(|(suffix, own)| {

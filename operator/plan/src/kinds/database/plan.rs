@@ -13,6 +13,7 @@ use super::{
     agent,
     backups::DRILL,
     build::Builder,
+    first_node::FirstNode,
     nodes::{Layout, Turn},
     pass::Pass,
     patroni::{self, State},
@@ -33,10 +34,12 @@ pub(super) fn plan(pass: Pass<'_>, now: Timestamp) -> Report<DatabaseTierStatus>
     let snapshot = observed.snapshots.postgres.as_ref();
     let reading = snapshot.and_then(|snapshot| snapshot.recent(now));
     let (election, stage) = (State::of(pass), Stage::of(pass));
-    let layout = Layout::of(pass, &election, stage);
+    let first = FirstNode::of(pass, &election, stage, reading);
+    let layout = Layout::of(pass, &election, &first, stage);
     let view = View {
         pass,
         state: &election,
+        first: &first,
         layout: &layout,
         stage,
         reading,
@@ -72,7 +75,7 @@ pub(super) fn plan(pass: Pass<'_>, now: Timestamp) -> Report<DatabaseTierStatus>
         restore,
         ..view.status(&runner.image)
     };
-    let readiness = view.readiness(turn, !restarts.outdated.is_empty());
+    let readiness = view.readiness(turn, !restarts.outdated.is_empty(), &status.old_data);
     let condition = protection.as_ref().and_then(Protection::condition);
     // Failed probes and the Secrets of a store are not watched.
     let is_settled = present_reason(readiness.as_ref(), Some(recorded)) == Some(Reason::Available)
@@ -95,7 +98,13 @@ fn writes(view: &View<'_>, builder: &Builder<'_>, runner: &Runner, turn: Option<
         // The ConfigMaps of the replaced data are deleted first.
         if restore.is_none_or(|uid| !patroni::is_older_than(pass, uid)) {
             let switchover = turn == Some(Turn::Switchover);
-            objects.extend(patroni::config_maps(pass, view.state, switchover, restore));
+            objects.extend(patroni::config_maps(
+                pass,
+                view.state,
+                view.first.chosen(),
+                switchover,
+                restore,
+            ));
         }
         objects.extend(patroni::beside_nodes(pass));
     }

@@ -28,21 +28,12 @@ pub(super) struct Runner {
     pub(super) resources: Option<Resources>,
 }
 
-/// First program of a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Start {
-    /// The entry point of the image.
-    EntryPoint(Rendering),
-    Agent,
-}
-
-impl Start {
-    pub(super) const fn rendering(self) -> Rendering {
-        match self {
-            Self::EntryPoint(rendering) => rendering,
-            Self::Agent => Rendering::NEWEST,
-        }
-    }
+/// How a node starts.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Start {
+    /// Whether its first program is the agent. Otherwise it is the entry point of the image.
+    pub(super) has_agent: bool,
+    pub(super) rendering: Rendering,
 }
 
 impl Runner {
@@ -52,51 +43,61 @@ impl Runner {
         is_restoring: bool,
         stateful_sets: impl Fn(&Self) -> Vec<StatefulSet>,
     ) -> Self {
-        let images = &pass.postgres.images;
-        let needs_agent = is_restoring || pass.postgres.needs_agent();
-        let recorded = images
-            .recorded
-            .as_ref()
-            .filter(|_| images.declared.is_none());
-        let older = recorded.and_then(|image| older_default(image, &images.default));
-        // A user's image stays after it has left the spec, unless the agent is needed.
-        let of_user = recorded.filter(|_| older.is_none() && !needs_agent);
-        let of_user = images.declared.as_ref().or(of_user);
-        let image = of_user.unwrap_or(&images.default).clone();
-        let running = agent_image(pass);
-        let has_agent = running.or(of_user.is_none().then_some(OWN_IMAGE));
-        let has_agent = has_agent.is_some_and(|it| older_default(it, &image).is_some());
-        let start = if needs_agent || has_agent {
-            Start::Agent
-        } else {
-            Start::EntryPoint(Rendering::NEWEST)
-        };
-        let declared = &pass.postgres.resources;
         let as_existing = |newest: &Self, rendering| {
-            let start = running.map_or(Start::EntryPoint(rendering), |_| Start::Agent);
-            if is_restoring || (needs_agent && start != Start::Agent) {
+            let has_agent = agent_image(pass).is_some();
+            if is_restoring || (pass.postgres.needs_agent() && !has_agent) {
                 return newest.clone();
             }
-            let image = older.unwrap_or_else(|| newest.image.clone());
             let default = || has_default_resources(pass).then(default_resources);
             Self {
-                start,
-                image,
-                resources: declared.clone().or_else(default),
+                start: Start {
+                    has_agent,
+                    rendering,
+                },
+                image: older_image(pass).unwrap_or_else(|| newest.image.clone()),
+                resources: pass.postgres.resources.clone().or_else(default),
             }
         };
-        let resources = Some(declared.clone().unwrap_or_else(default_resources));
-        tier::choose(
-            Self {
-                start,
-                image,
-                resources,
-            },
-            pass.observed,
-            as_existing,
-            stateful_sets,
-        )
+        let newest = Self::newest(pass, is_restoring);
+        tier::choose(newest, pass.observed, as_existing, stateful_sets)
     }
+
+    /// The runner of nodes that start anyway.
+    pub(super) fn newest(pass: Pass<'_>, is_restoring: bool) -> Self {
+        let images = &pass.postgres.images;
+        let needs_agent = is_restoring || pass.postgres.needs_agent();
+        // A user's image stays after it has left the spec, unless the agent is needed.
+        let of_user = images.recorded.as_ref();
+        let of_user = of_user.filter(|_| older_image(pass).is_none() && !needs_agent);
+        let of_user = images.declared.as_ref().or(of_user);
+        let image = of_user.unwrap_or(&images.default).clone();
+        let with_agent = agent_image(pass).or(of_user.is_none().then_some(OWN_IMAGE));
+        let has_agent = with_agent.is_some_and(|known| older_default(known, &image).is_some());
+        let start = Start {
+            has_agent: needs_agent || has_agent,
+            rendering: Rendering::NEWEST,
+        };
+        Self {
+            start,
+            image,
+            resources: Some(
+                pass.postgres
+                    .resources
+                    .clone()
+                    .unwrap_or_else(default_resources),
+            ),
+        }
+    }
+}
+
+/// The recorded image, if the spec names none and it is an older version of the default.
+fn older_image(pass: Pass<'_>) -> Option<String> {
+    let images = &pass.postgres.images;
+    let recorded = images
+        .recorded
+        .as_ref()
+        .filter(|_| images.declared.is_none());
+    older_default(recorded?, &images.default)
 }
 
 fn default_resources() -> Resources {
@@ -109,7 +110,7 @@ fn default_resources() -> Resources {
     }
 }
 
-/// The released versions of Orlop gave a node without `resources` no requests.
+/// Orlop 0.1.0 gave a node without `resources` no requests.
 fn has_default_resources(pass: Pass<'_>) -> bool {
     let sets = pass.observed.stateful_sets();
     let pods = sets.filter_map(|set| set.spec.as_ref()?.template.spec.as_ref());

@@ -98,9 +98,9 @@ pub(super) fn files(
     storage: &Quantity,
     start: Start,
 ) -> BTreeMap<String, String> {
-    let mut settings = postgresql_conf(postgres, storage, start.rendering());
+    let mut settings = postgresql_conf(postgres, storage, start.rendering);
     let mut access = PG_HBA.to_owned();
-    if start == Start::Agent {
+    if start.has_agent {
         settings += &of_agent(storage);
         access += &for_standbys();
     }
@@ -148,7 +148,7 @@ fn postgresql_conf(
     let settings = settings(postgres, storage);
     match rendering {
         Rendering::V1 => settings,
-        Rendering::V2 => format!(
+        Rendering::V2 | Rendering::V3 => format!(
             "\
 {settings}
 max_parallel_workers = {PARALLEL_WORKERS_MAX}

@@ -4,15 +4,16 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use orlop_contract::{
     backup::Space,
-    postgres::{DATABASE, NodeState, PORT, Role, SCOPE_LABEL},
+    postgres::{DATABASE, NodeState, PORT, Role, SCOPE_LABEL, SET_ASIDE},
 };
 use orlop_crds::{
     BindingReference, CommonStatus as _, ConditionType, DatabaseTierStatus, Reason, RootCause,
-    database_tier::{EffectiveDatabase, Primary, RestoreRecord, RestoreStep},
+    database_tier::{EffectiveDatabase, OldData, Primary, RestoreRecord, RestoreStep},
 };
 
 use super::{
     binding,
+    first_node::{self, FirstNode},
     nodes::{Layout, Turn},
     pass::Pass,
     patroni::State,
@@ -31,6 +32,7 @@ use crate::{
 pub(super) struct View<'a> {
     pub(super) pass: Pass<'a>,
     pub(super) state: &'a State,
+    pub(super) first: &'a FirstNode<'a>,
     pub(super) layout: &'a Layout,
     pub(super) stage: Stage<'a>,
     pub(super) reading: Option<&'a PostgresReading>,
@@ -40,7 +42,8 @@ pub(super) struct View<'a> {
 impl View<'_> {
     /// The node that accepts writes, or did so last.
     pub(super) fn last_primary(&self) -> u8 {
-        self.layout.primary.or(self.state.writer).unwrap_or(0)
+        let last = self.layout.primary.or(self.state.writer);
+        last.or(self.first.chosen()).unwrap_or(0)
     }
 
     /// The fields that do not depend on backups and restores.
@@ -72,12 +75,18 @@ impl View<'_> {
 
     /// `None` while the answer of the primary is missing. `is_changing`: whether a node still has to
     /// restart.
-    pub(super) fn readiness(&self, turn: Option<Turn>, is_changing: bool) -> Option<Readiness> {
+    pub(super) fn readiness(
+        &self,
+        turn: Option<Turn>,
+        is_changing: bool,
+        old_data: &[OldData],
+    ) -> Option<Readiness> {
         let (pass, postgres) = (self.pass, self.pass.postgres);
         let cause = match self.stage {
             Stage::Serving => self
                 .full_volume()
                 .or_else(|| self.lost_volumes())
+                .or_else(|| self.undecided_volumes())
                 .or_else(|| self.missing_node()),
             Stage::Held(restore) => Some(restores::held(pass.tier, restore)),
             Stage::Alone(record) | Stage::Stopped(record) => Some(self.restoring(record)),
@@ -89,11 +98,14 @@ impl View<'_> {
             let detail = format!("PostgreSQL runs without {}", diagnosis::quoted(sentence));
             return Some(pass.tier.cause(Reason::InvalidSpec, detail).into());
         }
-        let may_reject = !postgres.parameters.is_empty() || !postgres.extensions.is_empty();
+        let may_reject = postgres.locale.is_some()
+            || !postgres.parameters.is_empty()
+            || !postgres.extensions.is_empty();
         if may_reject && self.states().all(|node| node.role != Role::Primary) {
             let ready = postgres.recorded.condition(ConditionType::Ready);
             let is_known = ready.is_some_and(|it| it.observed_generation == postgres.generation);
-            let detail = "the primary has not reported on `parameters` and `extensions` yet";
+            let detail =
+                "the primary has not reported on `locale`, `parameters` and `extensions` yet";
             return (!is_known).then(|| pass.tier.cause(Reason::Starting, detail).into());
         }
         let nodes = self.layout.nodes.iter();
@@ -104,6 +116,13 @@ impl View<'_> {
         remarks += &postgres.volumes.remarks(pass.observed);
         if self.states().any(|node| node.space == Space::NearlyFull) {
             remarks += "; a volume is nearly full, so raise `postgres.storage`";
+        }
+        if old_data
+            .iter()
+            .any(|data| data.restore.starts_with(SET_ASIDE))
+        {
+            remarks +=
+                "; a node has set data aside that the primary may lack, see `orlop db status`";
         }
         let message = format!("the primary accepts connections{remarks}");
         Some(Readiness::available(message))
@@ -151,6 +170,37 @@ impl View<'_> {
                  {SCOPE_LABEL}={scope}`"
             ),
             ..self.pass.tier.cause(Reason::DataConflict, detail)
+        })
+    }
+
+    /// No node starts until it is known which volume has the newest data.
+    fn undecided_volumes(&self) -> Option<RootCause> {
+        let (FirstNode::Undecided(volumes), pass) = (self.first, self.pass) else {
+            return None;
+        };
+        if let Some((node, _)) = volumes.iter().find(|(_, content)| content.is_none()) {
+            let message =
+                "the last primary is unknown, so this volume must be compared with the others";
+            let (reason, message) = (Reason::Starting, message.to_owned());
+            let cause = self.failure(*node).filter(|cause| cause.reason != reason);
+            let cause = cause.unwrap_or_else(|| self.at_node(*node, Cause { reason, message }));
+            let fix = format!(
+                "{}; to start without this node, {}",
+                cause.fix,
+                first_node::fix(pass)
+            );
+            return Some(RootCause { fix, ..cause });
+        }
+        let reports = volumes.iter().filter_map(|(node, content)| {
+            Some(format!("{} {}", pass.names().pod(*node), (*content)?))
+        });
+        let detail = format!(
+            "the last primary is unknown, and no volume has all the data of the others ({})",
+            reports.collect::<Vec<_>>().join("; ")
+        );
+        Some(RootCause {
+            fix: first_node::fix(pass),
+            ..pass.tier.cause(Reason::DataConflict, detail)
         })
     }
 

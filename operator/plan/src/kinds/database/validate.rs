@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use orlop_contract::backup::Schedule;
+use orlop_contract::{backup::Schedule, postgres::Locale};
 use orlop_crds::{
     DatabaseTier, DatabaseTierStatus, Quantity,
     database_tier::{
@@ -86,6 +86,7 @@ pub(super) enum Engine {
 pub(super) struct ValidatedPostgres {
     pub(super) images: Images,
     pub(super) version: PostgresVersion,
+    pub(super) locale: Option<Locale>,
     pub(super) standbys: u8,
     pub(super) volumes: Volumes,
     pub(super) resources: Option<Resources>,
@@ -106,6 +107,7 @@ impl ValidatedPostgres {
     /// Whether the spec asks for more than the official image can do.
     pub(super) fn needs_agent(&self) -> bool {
         self.standbys > 0
+            || self.locale.is_some()
             || !self.parameters.is_empty()
             || !self.extensions.is_empty()
             || self.pool_size.is_some()
@@ -197,6 +199,7 @@ fn postgres(
     let Postgres {
         image,
         version,
+        locale: declared_locale,
         standbys,
         storage,
         storage_class_name,
@@ -235,6 +238,7 @@ fn postgres(
     let postgres = ValidatedPostgres {
         images: images(image.as_ref(), fixed.map(|it| &it.image), settings)?,
         version,
+        locale: declared_locale.as_deref().map(locale).transpose()?,
         standbys: validation::bounded("spec.postgres.standbys", standbys, 0..=standbys_max)?,
         volumes,
         resources: resources.clone(),
@@ -252,8 +256,8 @@ fn postgres(
         recorded,
     };
     if postgres.needs_agent() && image.as_deref().is_some_and(is_official) {
-        let message = "must not be the official image with `standbys`, `parameters`, `extensions`, \
-                       `pooler` or `backup`, which need programs that only Orlop's image has";
+        let message = "must not be the official image with `standbys`, `locale`, `parameters`, \
+                       `extensions`, `pooler` or `backup`, which need programs that only Orlop's image has";
         return Err(Invalid::new("spec.postgres.image", message));
     }
     Ok(postgres)
@@ -279,6 +283,11 @@ fn images(
         recorded: recorded.cloned(),
         default: default.clone(),
     })
+}
+
+fn locale(declared: &str) -> Result<Locale, Invalid> {
+    let message = "must be `C.UTF-8`, `C`, or a language such as `de-DE`";
+    Locale::parse(declared).ok_or_else(|| Invalid::new("spec.postgres.locale", message))
 }
 
 /// The agent quotes the value, and asks PostgreSQL whether it is valid.

@@ -18,17 +18,20 @@ pub(crate) enum Rendering {
     /// The rendering of data format 1. Its StatefulSets have no annotation.
     V1,
     V2,
+    /// It differs from the second one only for databases.
+    V3,
 }
 
 impl Rendering {
     /// Rendering of new tiers.
-    pub(crate) const NEWEST: Self = Self::V2;
+    pub(crate) const NEWEST: Self = Self::V3;
 
     /// Value of the annotation [`RENDERING`](labels::RENDERING).
     pub(crate) const fn annotation(self) -> Option<&'static str> {
         match self {
             Self::V1 => None,
             Self::V2 => Some("2"),
+            Self::V3 => Some("3"),
         }
     }
 
@@ -41,9 +44,11 @@ impl Rendering {
     /// Reads the annotation. A rendering of a newer operator counts as the newest known one.
     fn of(stateful_set: &StatefulSet) -> Self {
         let annotations = stateful_set.metadata.annotations.as_ref();
-        match annotations.and_then(|annotations| annotations.get(labels::RENDERING)) {
+        let annotation = annotations.and_then(|annotations| annotations.get(labels::RENDERING));
+        match annotation.map(String::as_str) {
             None => Self::V1,
-            Some(_) => Self::V2,
+            Some("2") => Self::V2,
+            Some(_) => Self::V3,
         }
     }
 }

@@ -93,7 +93,7 @@ fn advanced(nodes: &Nodes) -> String {
     let interval = format!("{{quorum_tick_interval, {STATISTICS_MILLIS}}}");
     match nodes.rendering {
         Rendering::V1 => format!("[{{rabbit, [{interval}]}}].\n"),
-        Rendering::V2 => {
+        Rendering::V2 | Rendering::V3 => {
             let log = log_max(nodes);
             let segment = log.min(SEGMENT_MAX);
             // RabbitMQ from 4.3 reads the first key, older versions read the one of `ra`.
@@ -120,7 +120,7 @@ fn conf(nodes: &Nodes) -> String {
     match nodes.rendering {
         Rendering::V1 => text,
         // The size of the log is in the other file.
-        Rendering::V2 => text
+        Rendering::V2 | Rendering::V3 => text
             .lines()
             .filter(|line| !line.starts_with('#') && !line.starts_with("raft."))
             .flat_map(|line| [line, "\n"])

@@ -153,6 +153,7 @@ fn drill_pod(
             name: name.clone(),
             image: Some(image.to_owned()),
             command: Some(drill_command(part, config.shards.is_some())),
+            env: Some(vec![build::for_new_kernels()]),
             volume_mounts: Some(keys.cloned().chain([data]).collect()),
             resources: pods::resources(&layout::helper_resources("256Mi")),
             // A sidecar, which ends with the agent.

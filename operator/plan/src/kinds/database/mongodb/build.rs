@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
-    core::v1::{EmptyDirVolumeSource, Volume},
+    core::v1::{EmptyDirVolumeSource, EnvVar, Volume},
 };
 use orlop_contract::{
     backup::AUTHORITY,
@@ -18,8 +18,9 @@ use crate::{
     Observed,
     kinds::{
         database::keys::Keys,
-        tier::{DataNodes, Mounted},
+        tier::{DataNodes, Mounted, Rendering},
     },
+    kube::{diagnosis, pods},
 };
 
 pub(super) const PORTS: [(&str, u16); 1] = [("mongodb", PORT)];
@@ -38,6 +39,23 @@ pub(super) const CLOSED: [&str; 2] = [
 ];
 /// A further one for members. The log may still change a document that has expired since.
 pub(super) const KEEPS_EXPIRED: &str = "--setParameter=ttlMonitorEnabled=false";
+
+/// The variable without which MongoDB 8 does not start on Linux 6.19 and some newer kernels.
+///
+/// Its allocator has caches for each processor, which rely on a behaviour of the kernel that has
+/// changed. The official image switches them on with the value 0. With 1, the C library takes that
+/// feature of the kernel first, and the allocator uses caches for each thread.
+pub(super) fn for_new_kernels() -> EnvVar {
+    pods::variable("GLIBC_TUNABLES", "glibc.pthread.rseq=1")
+}
+
+/// Whether a node has ended with MongoDB's message about such a kernel. It then needs the variable at
+/// once, and must not wait for a change of the spec.
+pub(super) fn is_stopped_by_kernel(observed: &Observed) -> bool {
+    let ends = observed.pods.iter().filter_map(diagnosis::last_end);
+    let mut messages = ends.filter_map(|end| end.message.as_deref());
+    messages.any(|message| message.contains("SERVER-121912"))
+}
 
 /// The pods get the fingerprint of the keys, which the programs read only at their start.
 pub(super) fn stateful_sets(
@@ -65,6 +83,7 @@ pub(super) fn stateful_sets(
         let node = DataNodes {
             command: Some(vec![program.to_owned()]),
             args: Some(own.into_iter().chain(of_all()).chain(closed).collect()),
+            env: Vec::from_iter((base.rendering >= Rendering::V3).then(for_new_kernels)),
             data_path: DATA_DIR,
             mounted: vec![Mounted::secret(keys.name.clone(), MEMBER_KEYS_DIR)],
             config: config.clone(),

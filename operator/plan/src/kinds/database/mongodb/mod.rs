@@ -163,7 +163,11 @@ impl<'a> Pass<'a> {
         let sets = |base: &Nodes| layout::sets(mongodb, base, reading, observed);
         let stateful_sets =
             |base: &Nodes| build::stateful_sets(&sets(base), &keys, mongodb.is_closed, observed);
-        let base = mongodb.nodes.keep_rendering(observed, stateful_sets);
+        let base = if build::is_stopped_by_kernel(observed) {
+            mongodb.nodes.clone()
+        } else {
+            mongodb.nodes.keep_rendering(observed, stateful_sets)
+        };
         Self {
             mongodb,
             sets: sets(&base),

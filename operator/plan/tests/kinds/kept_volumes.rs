@@ -1,0 +1,131 @@
+//! A DatabaseTier that starts from claims without the ConfigMaps in which Patroni records the primary.
+
+use orlop_contract::postgres::{Content, DataVersion, FIRST_NODE, NodeState};
+use orlop_crds::Reason;
+use orlop_plan::{DatabaseNames, Kind, PostgresReading};
+use serde_json::{Value, json};
+
+use crate::{standbys::Nodes, tier::answer};
+
+fn claim(node: u8, owner: &str) -> Value {
+    let name = format!("data-{}", DatabaseNames("hold").pod(node));
+    json!({
+        "metadata": {"name": name, "labels": {"orlop.dev/owner-name": owner}},
+        "spec": {"resources": {"requests": {"storage": "1Gi"}}},
+    })
+}
+
+/// A new object that finds the claims of nodes 0 and 1. Their agents wait, and have not reported yet.
+fn kept(standbys: u8) -> Nodes {
+    let mut nodes = Nodes::new(&json!({"postgres": {"standbys": standbys}}));
+    nodes.simulation.claims = vec![claim(0, "hold"), claim(1, "hold")];
+    nodes.unready = vec![0, 1];
+    assert_eq!(nodes.settle(), ["start 0, start 1"]);
+    nodes
+}
+
+/// The last pair is the timeline with its end, and the others are its ancestors.
+fn data(timelines: &[(u32, u64)], is_standby: bool) -> Content {
+    let (&(timeline, end), ancestors) = timelines.split_last().unwrap();
+    let version = DataVersion {
+        system_id: 7,
+        ancestors: ancestors.into(),
+        timeline,
+        end,
+        is_standby,
+    };
+    let checkpoint = "Sun Nov 22 11:00:00 2026".to_owned();
+    Content::Data {
+        version,
+        checkpoint,
+    }
+}
+
+/// Lets the first nodes report these contents. Returns the pod that may start then.
+fn first_after(nodes: &mut Nodes, contents: &[Content]) -> Option<String> {
+    let state = |content: &Content| NodeState {
+        content: Some(content.clone()),
+        ..NodeState::default()
+    };
+    let reading = PostgresReading {
+        nodes: (0..).zip(contents.iter().map(state)).collect(),
+        ..PostgresReading::default()
+    };
+    nodes.simulation.observed.snapshots.postgres = Some(answer(reading, nodes.simulation.now));
+    nodes.settle();
+    let sync = nodes
+        .simulation
+        .child(Kind::ConfigMap, "hold-patroni-sync")?;
+    sync["metadata"]["annotations"][FIRST_NODE]
+        .as_str()
+        .map(str::to_owned)
+}
+
+#[test]
+fn the_volume_that_has_the_data_of_all_others_starts_first() {
+    let primary = || data(&[(1, 10), (2, 30)], false);
+    for (contents, first) in [
+        ([data(&[(1, 10), (2, 20)], true), primary()], "hold-pg1-0"),
+        ([data(&[(1, 10), (2, 30)], true), primary()], "hold-pg1-0"),
+        ([Content::Empty, primary()], "hold-pg1-0"),
+        ([primary(), data(&[(1, 5)], true)], "hold-0"),
+        ([Content::Empty, Content::Empty], "hold-0"),
+    ] {
+        let found = first_after(&mut kept(1), &contents);
+        assert_eq!(found.as_deref(), Some(first), "{contents:?}");
+    }
+}
+
+#[test]
+fn no_node_starts_until_each_has_reported_and_one_has_everything() {
+    let ahead = || data(&[(1, 11)], false);
+    for (contents, expected) in [
+        (vec![ahead()], Reason::Starting),
+        (
+            vec![ahead(), data(&[(1, 10), (2, 30)], false)],
+            Reason::DataConflict,
+        ),
+        (vec![ahead(), Content::Unreadable], Reason::DataConflict),
+    ] {
+        let mut nodes = kept(1);
+        assert_eq!(first_after(&mut nodes, &contents), None);
+        let (reason, message) = nodes.simulation.ready();
+        assert_eq!(reason, expected, "{message}");
+        assert!(
+            message.contains("annotate configmap hold-patroni-sync orlop.dev/first-node=POD"),
+            "{message}"
+        );
+
+        nodes.annotate("sync", FIRST_NODE, Some("hold-pg1-0".to_owned()));
+        assert_eq!(
+            first_after(&mut nodes, &contents).as_deref(),
+            Some("hold-pg1-0")
+        );
+        assert_eq!(nodes.simulation.ready().0, Reason::Starting);
+    }
+}
+
+#[test]
+fn a_spec_without_standbys_gets_the_data_of_a_former_standby_before_that_node_leaves() {
+    let mut nodes = kept(0);
+    first_after(&mut nodes, &[Content::Empty, data(&[(1, 10)], true)]);
+    (nodes.leader, nodes.unready) = (1, Vec::new());
+    assert_eq!(
+        nodes.settle(),
+        ["switch to 0", "stop 1", "restart 0", "reset Patroni"]
+    );
+}
+
+#[test]
+fn the_claims_of_removed_standbys_and_of_other_databases_start_no_node() {
+    let mut nodes = Nodes::settled(&json!({"postgres": {}}));
+    nodes.simulation.claims = vec![claim(0, "hold"), claim(1, "hold")];
+    nodes.unready = vec![0];
+    nodes.settle();
+    assert_eq!(nodes.settle(), [""; 0]);
+    assert_eq!(nodes.simulation.stateful_sets(), ["hold"]);
+
+    let mut new = Nodes::new(&json!({"postgres": {}}));
+    new.simulation.claims = vec![claim(1, "hold-pg1")];
+    assert_eq!(new.settle(), ["start 0"]);
+}

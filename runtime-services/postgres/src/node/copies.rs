@@ -1,0 +1,184 @@
+//! Reads how far two copies of the database have come: that on this node's volume, and the primary's.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use orlop_agent::files;
+use orlop_contract::{
+    backup::KEYS_DIR,
+    postgres::{Content, DataVersion, PORT, Patroni, REPLICATION_PASSWORD, REPLICATION_USER},
+};
+use tokio::time::timeout;
+use tokio_postgres::types::Type;
+
+use crate::{
+    history::{self, History, Mark},
+    programs, sql,
+    volume::Volume,
+    wal::{Position, Segment},
+};
+
+/// Longest time for the queries on the primary.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// One copy of the database.
+pub(super) struct DataCopy {
+    pub(super) version: DataVersion,
+    /// The restores from which its data comes.
+    restores: Vec<Mark>,
+    /// Time of its last checkpoint. Empty for the primary.
+    checkpoint: String,
+}
+
+impl DataCopy {
+    /// The data on a volume on which PostgreSQL does not run. `None` if its end cannot be found.
+    pub(super) async fn of_volume(volume: &Volume) -> Option<Self> {
+        let failed = |error: &_| {
+            let error = format!("{error:#}");
+            tracing::warn!(error, "failed to find the end of the data");
+        };
+        read_volume(volume).await.inspect_err(failed).ok()
+    }
+
+    /// The data behind the Service of the primary. `None` if no primary answers.
+    pub(super) async fn of_primary(cluster: &Patroni) -> Option<Self> {
+        let failed =
+            |error: &_| tracing::debug!(error = format!("{error:#}"), "no primary answers");
+        read_primary(cluster).await.inspect_err(failed).ok()
+    }
+
+    /// Whether `other` may be deleted while this copy exists.
+    ///
+    /// That is so if this one has all its changes, or if a Restore has replaced the data that it
+    /// followed as a standby. The restored node keeps that data until the user confirms the Restore.
+    pub(super) fn replaces(&self, other: &Self) -> bool {
+        let is_new = |restore: &Mark| !other.restores.contains(restore);
+        let was_its_standby =
+            other.version.is_standby && other.version.system_id == self.version.system_id;
+        self.version.contains(&other.version)
+            || (was_its_standby && self.restores.iter().any(is_new))
+    }
+}
+
+/// What the operator needs to choose among the volumes.
+pub(super) async fn content(volume: &Volume) -> Content {
+    if !volume.has_data() {
+        return Content::Empty;
+    }
+    let copy = DataCopy::of_volume(volume).await;
+    copy.map_or(Content::Unreadable, |copy| Content::Data {
+        version: copy.version,
+        checkpoint: copy.checkpoint,
+    })
+}
+
+/// The control file only knows the last checkpoint. After a crash, and on a standby, the log goes on
+/// from there, so `pg_waldump` reads it to its end.
+async fn read_volume(volume: &Volume) -> Result<DataCopy> {
+    let (data, control) = (volume.data(), volume.control().await?);
+    let field = |name: &str| {
+        let value = control
+            .lines()
+            .find_map(|line| line.strip_prefix(name)?.strip_prefix(':'));
+        value
+            .map(str::trim)
+            .with_context(|| format!("the control file has no '{name}'"))
+    };
+    let log = data.join("pg_wal");
+    let names = files::list(&log)?;
+    let last = names.iter().filter_map(|name| Segment::parse(name)).max();
+    let last = last.context("the data has no log")?;
+    let history = History::of_timeline(&data, last.timeline)?;
+    let start = history
+        .start()
+        .max(field("Latest checkpoint location")?.parse()?);
+    let mut dump = programs::command("pg_waldump");
+    dump.args(["--stats", "--start", &start.to_string(), "--path"])
+        .arg(&log);
+    dump.args([history.segment(start.segment()), last].map(|file| file.to_string()));
+    // It reports the end of the log as an error, after the statistics.
+    let output = programs::output(&mut dump).await?;
+    let end = end_of_statistics(&String::from_utf8_lossy(&output.stdout)).with_context(|| {
+        let cause = String::from_utf8_lossy(&output.stderr);
+        format!("failed to read the log: {}", cause.trim())
+    })?;
+    let system_id = field("Database system identifier")?.parse()?;
+    Ok(DataCopy {
+        version: history.version(system_id, end, data.join("standby.signal").exists()),
+        restores: history.restores,
+        checkpoint: field("Time of latest checkpoint")?.to_owned(),
+    })
+}
+
+/// The output starts with `WAL statistics between 0/3000028 and 0/30000A0:`.
+fn end_of_statistics(output: &str) -> Option<Position> {
+    let (_, rest) = output.split_once("WAL statistics between ")?;
+    let (range, _) = rest.split_once(':')?;
+    range.split_once(" and ")?.1.parse().ok()
+}
+
+async fn read_primary(cluster: &Patroni) -> Result<DataCopy> {
+    let mut config = tokio_postgres::Config::new();
+    config.host(&cluster.primary_host).port(PORT);
+    config.user(REPLICATION_USER).dbname("postgres");
+    config.password(files::secret(KEYS_DIR, REPLICATION_PASSWORD)?);
+    let client = sql::connect(&mut config).await?;
+    let read = async {
+        // A standby refuses these functions.
+        let state = "select system_identifier, pg_current_wal_lsn()::text, \
+                     pg_walfile_name(pg_current_wal_lsn()) from pg_control_system()";
+        let state = client.query_typed_one(state, &[]).await?;
+        let file = Segment::parse(state.try_get(2)?).context("the log has no valid name")?;
+        let mut text = Vec::new();
+        if file.timeline > 1 {
+            let path = format!("pg_wal/{}", history::file_name(file.timeline));
+            let parameters = [(&path as _, Type::TEXT)];
+            let content = client.query_typed_one("select pg_read_binary_file($1)", &parameters);
+            text = content.await?.try_get(0)?;
+        }
+        let history = History::parse(file.timeline, &String::from_utf8_lossy(&text));
+        let system_id = state.try_get::<_, i64>(0)?.cast_unsigned();
+        Ok(DataCopy {
+            version: history.version(system_id, state.try_get::<_, &str>(1)?.parse()?, false),
+            restores: history.restores,
+            checkpoint: String::new(),
+        })
+    };
+    timeout(QUERY_TIMEOUT, read).await?
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn copy(timeline: u32, history: &str, end: &str, is_standby: bool) -> DataCopy {
+        let history = History::parse(timeline, history);
+        DataCopy {
+            version: history.version(7, end.parse().unwrap(), is_standby),
+            restores: history.restores,
+            checkpoint: String::new(),
+        }
+    }
+
+    #[test]
+    fn changes_that_the_primary_lacks_are_deleted_only_from_a_standby_after_a_restore() {
+        let promoted = "1\t0/3000000\tno recovery target\n";
+        let restored = format!("{promoted}# orlop restore shop/db/noon 2 2026-12-28T12:00:00Z\n");
+        for (history, is_standby, is_replaced) in [
+            (promoted, true, false),
+            (promoted, false, false),
+            (&restored, true, true),
+            (&restored, false, false),
+        ] {
+            let primary = copy(2, history, "0/9000000", false);
+            let ahead = copy(1, "", "0/4000000", is_standby);
+            assert_eq!(
+                primary.replaces(&ahead),
+                is_replaced,
+                "{history} {is_standby}"
+            );
+        }
+        let primary = copy(2, &restored, "0/9000000", false);
+        assert!(!primary.replaces(&copy(2, &restored, "0/9000001", true)));
+    }
+}
