@@ -33,6 +33,35 @@ pub(crate) struct Mark {
     pub(crate) timeline: u32,
     /// `<namespace>/<database>/<restore>`.
     pub(crate) key: String,
+    /// `None` if the volume had no readable data, and in the comments of Orlop 0.2.0.
+    pub(crate) replaced: Option<Replaced>,
+}
+
+/// The end of the data that a restore has moved aside. It has no ancestors, because PostgreSQL reads
+/// only lines of up to 1,024 bytes.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Replaced {
+    pub(crate) system_id: u64,
+    pub(crate) timeline: u32,
+    pub(crate) end: Position,
+}
+
+impl Replaced {
+    pub(crate) const fn of(version: &DataVersion) -> Self {
+        Self {
+            system_id: version.system_id,
+            timeline: version.timeline,
+            end: Position(version.end),
+        }
+    }
+
+    fn parse<'a>(mut words: impl Iterator<Item = &'a str>) -> Option<Self> {
+        Some(Self {
+            system_id: words.next()?.parse().ok()?,
+            timeline: words.next()?.parse().ok()?,
+            end: words.next()?.parse().ok()?,
+        })
+    }
 }
 
 impl History {
@@ -47,6 +76,7 @@ impl History {
                 key: words.next()?.to_owned(),
                 timeline: words.next()?.parse().ok()?,
                 at: words.next()?.parse().ok()?,
+                replaced: Replaced::parse(words),
             })
         };
         Self {
@@ -136,7 +166,15 @@ pub(crate) fn is_key_of(key: &str, database: &str) -> bool {
 
 impl fmt::Display for Mark {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{MARK}{} {} {}", self.key, self.timeline, self.at)
+        write!(f, "{MARK}{} {} {}", self.key, self.timeline, self.at)?;
+        match &self.replaced {
+            Some(Replaced {
+                system_id,
+                timeline,
+                end,
+            }) => write!(f, " {system_id} {timeline} {end}"),
+            None => Ok(()),
+        }
     }
 }
 
@@ -155,7 +193,7 @@ mod tests {
 
     #[test]
     fn a_replay_changes_to_the_next_timeline_in_the_file_of_the_switch() {
-        let mark = "# orlop restore shop/db/noon 4 2026-12-28T12:00:00Z";
+        let mark = "# orlop restore shop/db/noon 4 2026-12-28T12:00:00Z 7 2 0/6000000";
         let text = format!("1\t0/3000158\tno recovery target\n\n2\t0/5000000\tbefore 12\n{mark}\n");
         let history = History::parse(4, &text);
         let timelines = [2, 3, 4, 5].map(|number| history.segment(number).timeline);

@@ -5,6 +5,7 @@
 //! failovers and backups continue while the operator is down.
 
 mod account;
+mod copies;
 mod history;
 mod http;
 mod metrics;

@@ -86,6 +86,10 @@ fn no_node_starts_until_each_has_reported_and_one_has_everything() {
             Reason::DataConflict,
         ),
         (vec![ahead(), Content::Unreadable], Reason::DataConflict),
+        (
+            vec![Content::Empty, data(&[(1, 10)], true)],
+            Reason::DataConflict,
+        ),
     ] {
         let mut nodes = kept(1);
         assert_eq!(first_after(&mut nodes, &contents), None);
@@ -106,9 +110,29 @@ fn no_node_starts_until_each_has_reported_and_one_has_everything() {
 }
 
 #[test]
-fn a_spec_without_standbys_gets_the_data_of_a_former_standby_before_that_node_leaves() {
+fn a_choice_of_a_node_that_has_no_volume_starts_nothing() {
+    let mut nodes = kept(1);
+    nodes.annotate("sync", FIRST_NODE, Some("hold-pg2-0".to_owned()));
+    assert_eq!(nodes.settle(), [""; 0]);
+    let (_, message) = nodes.simulation.ready();
+    assert!(message.contains("--overwrite"), "{message}");
+}
+
+#[test]
+fn the_only_volume_that_is_left_does_not_start_if_it_is_that_of_a_standby() {
+    for (is_standby, first) in [(true, None), (false, Some("hold-0"))] {
+        let mut nodes = Nodes::new(&json!({"postgres": {"standbys": 1}}));
+        (nodes.simulation.claims, nodes.unready) = (vec![claim(0, "hold")], vec![0]);
+        nodes.settle();
+        let found = first_after(&mut nodes, &[data(&[(1, 10)], is_standby)]);
+        assert_eq!(found.as_deref(), first);
+    }
+}
+
+#[test]
+fn a_spec_without_standbys_gets_the_data_of_node_1_before_that_node_leaves() {
     let mut nodes = kept(0);
-    first_after(&mut nodes, &[Content::Empty, data(&[(1, 10)], true)]);
+    first_after(&mut nodes, &[Content::Empty, data(&[(1, 10)], false)]);
     (nodes.leader, nodes.unready) = (1, Vec::new());
     assert_eq!(
         nodes.settle(),

@@ -19,10 +19,12 @@ use tokio::time::sleep;
 
 use super::{
     Node,
-    copies::{self, DataCopy},
     kubernetes::{Api, Record},
 };
-use crate::volume::Volume;
+use crate::{
+    copies::{self, DataCopy},
+    volume::Volume,
+};
 
 /// File on the volume with the UID of the record under which the node got its data.
 const JOINED_FILE: &str = "patroni.uid";

@@ -1,7 +1,6 @@
 //! One node of a database: PostgreSQL, and beside it what its configuration asks for.
 
 mod archive;
-mod copies;
 mod joining;
 mod kubernetes;
 mod monitor;

@@ -8,12 +8,10 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::Client;
 
 use super::{
-    Node, archive,
-    copies::DataCopy,
-    patroni,
+    Node, archive, patroni,
     setup::{self, Passwords},
 };
-use crate::{history::History, sql};
+use crate::{copies::DataCopy, history::History, sql};
 
 /// Pause between two readings. It is shorter while clients wait for a start or a promotion.
 const INTERVAL: Duration = Duration::from_secs(1);

@@ -20,7 +20,8 @@ use tokio_postgres::SimpleQueryMessage;
 pub(crate) use self::replay::Fetch;
 use self::replay::Replay;
 use crate::{
-    history::{History, Mark},
+    copies::DataCopy,
+    history::{History, Mark, Replaced},
     http, pgbackrest, programs, sql,
     volume::Volume,
 };
@@ -60,11 +61,14 @@ async fn replace(volume: &Volume, config: &RestoreConfig) -> Result<String> {
     };
     let reached = replay?.finish().await?;
     let history = History::of_data(&directory)?;
+    // A standby deletes its own copy only if this one has all of it.
+    let replaced = DataCopy::of_volume(volume).await;
     let mut marks = before.restores;
     marks.push(Mark {
         at: Timestamp::now(),
         timeline: history.timeline,
         key: config.key.clone(),
+        replaced: replaced.map(|copy| Replaced::of(&copy.version)),
     });
     history.add(&directory, &marks)?;
     volume.replace_data(&directory, &config.name)?;

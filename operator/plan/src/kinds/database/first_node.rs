@@ -3,9 +3,9 @@
 //! Patroni's ConfigMaps say which volumes have all confirmed commits. A new database has none yet, and
 //! one that starts from kept claims may have lost them. Node 0 can then be far behind. So every node
 //! that has a claim starts its agent, which reports what the volume has and does not start PostgreSQL.
-//! The operator names the node whose data contains that of all others in the annotation
-//! [`FIRST_NODE`]. If there is none, the user does. The other nodes wait for it, and set aside what it
-//! lacks.
+//! The operator names the former primary whose data contains that of all others in the annotation
+//! [`FIRST_NODE`]. If there is none, the user chooses a node. The other nodes wait for it, and set aside
+//! what it lacks.
 
 use orlop_contract::postgres::{Content, DataVersion, FIRST_NODE};
 use orlop_crds::database_tier::RestoreStep;
@@ -54,6 +54,14 @@ impl<'a> FirstNode<'a> {
             };
         }
         let content = |node| reading?.nodes.get(&node)?.content.as_ref();
+        // A single node refuses the data of a standby by itself.
+        let is_single = pass.postgres.standbys == 0;
+        if !Names::indices()
+            .skip(is_single.into())
+            .any(|node| has_claim(pass, node))
+        {
+            return Self::Chosen(0);
+        }
         let nodes = Names::indices().filter(|node| *node == 0 || has_claim(pass, *node));
         let volumes: Vec<_> = nodes.map(|node| (node, content(node))).collect();
         newest(&volumes).map_or(Self::Undecided(volumes), Self::Chosen)
@@ -85,8 +93,8 @@ pub(super) fn claims(pass: Pass<'_>) -> impl Iterator<Item = ObjectName> {
 /// The way out while the choice is undecided. It deletes nothing.
 pub(super) fn fix(pass: Pass<'_>) -> String {
     format!(
-        "choose the node whose data counts by `kubectl annotate configmap {} {FIRST_NODE}=POD`; the \
-         other nodes set aside what it lacks",
+        "choose the node whose data counts by `kubectl annotate configmap {} {FIRST_NODE}=POD \
+         --overwrite`; the other nodes set aside what it lacks",
         pass.names().patroni("sync")
     )
 }
@@ -112,11 +120,9 @@ fn has_claim(pass: Pass<'_>, node: u8) -> bool {
     })
 }
 
-/// The node whose data contains that of all others. Node 0 if no other volume has data.
+/// The former primary whose data contains that of all others, or node 0 if no volume has data. A standby
+/// does not count: without the volume of its primary, nothing shows how far it is behind.
 fn newest(volumes: &[(u8, Option<&Content>)]) -> Option<u8> {
-    if volumes.len() == 1 {
-        return Some(0);
-    }
     let mut versions: Vec<(u8, &DataVersion)> = Vec::new();
     for (node, content) in volumes {
         match (*content)? {
@@ -126,9 +132,8 @@ fn newest(volumes: &[(u8, Option<&Content>)]) -> Option<u8> {
         }
     }
     let has_all = |own: &DataVersion| versions.iter().all(|(_, other)| own.contains(other));
-    let complete = versions.iter().filter(|(_, version)| has_all(version));
-    // Of equal copies the last primary, because a standby would start a needless timeline.
-    let first = complete.min_by_key(|(_, version)| version.is_standby);
+    let mut primaries = versions.iter().filter(|(_, version)| !version.is_standby);
+    let first = primaries.find(|(_, version)| has_all(version));
     first
         .map(|(node, _)| *node)
         .or(versions.is_empty().then_some(0))

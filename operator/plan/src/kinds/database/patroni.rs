@@ -71,7 +71,10 @@ impl State {
             since: annotation(pass, LEADER, "acquireTime").map(str::to_owned),
             writer: annotation(pass, SYNC, LEADER).and_then(node),
             voters: voters.split(',').filter_map(node).collect(),
-            first: annotation(pass, SYNC, FIRST_NODE).and_then(node),
+            // A mistyped number must not start a new node, which would create an empty database.
+            first: annotation(pass, SYNC, FIRST_NODE)
+                .and_then(node)
+                .filter(|first| *first == 0 || pass.stateful_set(*first).is_some()),
         }
     }
 }

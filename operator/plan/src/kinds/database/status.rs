@@ -195,7 +195,7 @@ impl View<'_> {
             Some(format!("{} {}", pass.names().pod(*node), (*content)?))
         });
         let detail = format!(
-            "the last primary is unknown, and no volume has all the data of the others ({})",
+            "the last primary is unknown, and no volume of a primary has all the data ({})",
             reports.collect::<Vec<_>>().join("; ")
         );
         Some(RootCause {

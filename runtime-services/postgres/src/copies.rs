@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use tokio_postgres::types::Type;
 
 use crate::{
-    history::{self, History, Mark},
+    history::{self, History, Mark, Replaced},
     programs, sql,
     volume::Volume,
     wal::{Position, Segment},
@@ -22,8 +22,8 @@ use crate::{
 const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// One copy of the database.
-pub(super) struct DataCopy {
-    pub(super) version: DataVersion,
+pub(crate) struct DataCopy {
+    pub(crate) version: DataVersion,
     /// The restores from which its data comes.
     restores: Vec<Mark>,
     /// Time of its last checkpoint. Empty for the primary.
@@ -31,8 +31,12 @@ pub(super) struct DataCopy {
 }
 
 impl DataCopy {
-    /// The data on a volume on which PostgreSQL does not run. `None` if its end cannot be found.
-    pub(super) async fn of_volume(volume: &Volume) -> Option<Self> {
+    /// The data on a volume on which PostgreSQL does not run. `None` if it has none, or if its end
+    /// cannot be found.
+    pub(crate) async fn of_volume(volume: &Volume) -> Option<Self> {
+        if !volume.has_data() {
+            return None;
+        }
         let failed = |error: &_| {
             let error = format!("{error:#}");
             tracing::warn!(error, "failed to find the end of the data");
@@ -41,7 +45,7 @@ impl DataCopy {
     }
 
     /// The data behind the Service of the primary. `None` if no primary answers.
-    pub(super) async fn of_primary(cluster: &Patroni) -> Option<Self> {
+    pub(crate) async fn of_primary(cluster: &Patroni) -> Option<Self> {
         let failed =
             |error: &_| tracing::debug!(error = format!("{error:#}"), "no primary answers");
         read_primary(cluster).await.inspect_err(failed).ok()
@@ -49,27 +53,40 @@ impl DataCopy {
 
     /// Whether `other` may be deleted while this copy exists.
     ///
-    /// That is so if this one has all its changes, or if a Restore has replaced the data that it
-    /// followed as a standby. The restored node keeps that data until the user confirms the Restore.
-    pub(super) fn replaces(&self, other: &Self) -> bool {
-        let is_new = |restore: &Mark| !other.restores.contains(restore);
-        let was_its_standby =
-            other.version.is_standby && other.version.system_id == self.version.system_id;
-        self.version.contains(&other.version)
-            || (was_its_standby && self.restores.iter().any(is_new))
+    /// That is so if this one has all its changes, or the data that one of its restores has replaced.
+    /// The restored node keeps that data until the user confirms the Restore.
+    pub(crate) fn replaces(&self, other: &Self) -> bool {
+        let is_in = |replaced: &Replaced| {
+            let kept = DataVersion {
+                system_id: replaced.system_id,
+                timeline: replaced.timeline,
+                end: replaced.end.0,
+                ..other.version.clone()
+            };
+            kept.contains(&other.version)
+        };
+        let mut replaced = self
+            .restores
+            .iter()
+            .filter_map(|restore| restore.replaced.as_ref());
+        self.version.contains(&other.version) || replaced.any(is_in)
     }
 }
 
 /// What the operator needs to choose among the volumes.
-pub(super) async fn content(volume: &Volume) -> Content {
-    if !volume.has_data() {
-        return Content::Empty;
+pub(crate) async fn content(volume: &Volume) -> Content {
+    match DataCopy::of_volume(volume).await {
+        Some(DataCopy {
+            version,
+            checkpoint,
+            ..
+        }) => Content::Data {
+            version,
+            checkpoint,
+        },
+        None if volume.has_data() => Content::Unreadable,
+        None => Content::Empty,
     }
-    let copy = DataCopy::of_volume(volume).await;
-    copy.map_or(Content::Unreadable, |copy| Content::Data {
-        version: copy.version,
-        checkpoint: copy.checkpoint,
-    })
 }
 
 /// The control file only knows the last checkpoint. After a crash, and on a standby, the log goes on
@@ -161,24 +178,23 @@ mod tests {
     }
 
     #[test]
-    fn changes_that_the_primary_lacks_are_deleted_only_from_a_standby_after_a_restore() {
+    fn changes_that_the_primary_lacks_are_deleted_only_if_a_restore_has_kept_them() {
         let promoted = "1\t0/3000000\tno recovery target\n";
-        let restored = format!("{promoted}# orlop restore shop/db/noon 2 2026-12-28T12:00:00Z\n");
-        for (history, is_standby, is_replaced) in [
-            (promoted, true, false),
-            (promoted, false, false),
-            (&restored, true, true),
-            (&restored, false, false),
+        let restore = format!("{promoted}# orlop restore shop/db/noon 2 2026-12-28T12:00:00Z");
+        let standby = copy(1, "", "0/4000000", true);
+        for (history, is_replaced) in [
+            (promoted.to_owned(), false),
+            // The restored node had an empty volume.
+            (restore.clone(), false),
+            (format!("{restore} 7 1 0/4000000"), true),
+            (format!("{restore} 7 1 0/5000000"), true),
+            // What it had was older, from another timeline, or from another database.
+            (format!("{restore} 7 1 0/3500000"), false),
+            (format!("{restore} 7 3 0/5000000"), false),
+            (format!("{restore} 8 1 0/5000000"), false),
         ] {
-            let primary = copy(2, history, "0/9000000", false);
-            let ahead = copy(1, "", "0/4000000", is_standby);
-            assert_eq!(
-                primary.replaces(&ahead),
-                is_replaced,
-                "{history} {is_standby}"
-            );
+            let primary = copy(2, &history, "0/9000000", false);
+            assert_eq!(primary.replaces(&standby), is_replaced, "{history}");
         }
-        let primary = copy(2, &restored, "0/9000000", false);
-        assert!(!primary.replaces(&copy(2, &restored, "0/9000001", true)));
     }
 }
