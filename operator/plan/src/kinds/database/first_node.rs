@@ -7,6 +7,8 @@
 //! [`FIRST_NODE`]. If there is none, the user chooses a node. The other nodes wait for it, and set aside
 //! what it lacks.
 
+use std::collections::BTreeSet;
+
 use orlop_contract::postgres::{Content, DataVersion, FIRST_NODE};
 use orlop_crds::database_tier::RestoreStep;
 
@@ -53,16 +55,16 @@ impl<'a> FirstNode<'a> {
                 Self::NotNeeded
             };
         }
-        let content = |node| reading?.nodes.get(&node)?.content.as_ref();
-        // A single node refuses the data of a standby by itself.
-        let is_single = pass.postgres.standbys == 0;
-        if !Names::indices()
-            .skip(is_single.into())
-            .any(|node| has_claim(pass, node))
-        {
+        let kept: BTreeSet<_> = Names::indices()
+            .filter(|node| has_claim(pass, *node))
+            .collect();
+        // A single node needs no comparison: it refuses the data of a standby by itself.
+        let is_single = pass.postgres.standbys == 0 && kept.iter().all(|node| *node == 0);
+        if kept.is_empty() || is_single {
             return Self::Chosen(0);
         }
-        let nodes = Names::indices().filter(|node| *node == 0 || has_claim(pass, *node));
+        let content = |node| reading?.nodes.get(&node)?.content.as_ref();
+        let nodes = Names::indices().filter(|node| *node == 0 || kept.contains(node));
         let volumes: Vec<_> = nodes.map(|node| (node, content(node))).collect();
         newest(&volumes).map_or(Self::Undecided(volumes), Self::Chosen)
     }
