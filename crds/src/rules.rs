@@ -443,6 +443,7 @@ pub fn pattern_meaning(pattern: &str) -> Option<&'static str> {
             "a cron schedule: minute, hour, day of the month, month and day of the week, such as 30 3 * * *, or @daily"
         }
         TIME_ZONE => "the name of a time zone such as Europe/Berlin",
+        orlop_contract::postgres::LOCALE => "C.UTF-8, C, or a language such as de-DE",
         DECIMAL => "a decimal number such as 0.5",
         BASE_PATH => {
             "a path of one or more parts, each '/' with lowercase letters, digits or dashes after it"

@@ -26,6 +26,8 @@ pub(super) fn matching(pattern: Option<&Regex>, length: usize) -> Option<String>
         format!("{}.{}", "1".repeat(12), "1".repeat(6)),
         "*".to_owned(),
         "::".to_owned(),
+        "sma-Latn-NO.UTF-8".to_owned(),
+        "C".to_owned(),
     ];
     candidates
         .into_iter()
