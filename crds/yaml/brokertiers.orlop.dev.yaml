@@ -197,13 +197,16 @@ spec:
                         partitions:
                           description: |-
                             Number of partitions, which is the largest number of jobs that run at the same time. It can
-                            only grow, and keys then move to other partitions. Default: 6 for a new topic.
+                            only grow, and keys then move to other partitions. Without this field, an existing topic keeps
+                            its number. Default: 6.
                           format: int32
                           maximum: 1000.0
                           minimum: 1.0
                           type: integer
                         retention:
-                          description: "Time after which a record is deleted, also if nobody has read it. Default: 168h for a new topic."
+                          description: |-
+                            Time after which a record is deleted, also if nobody has read it. Without this field, an existing
+                            topic keeps its retention. Default: 168h.
                           maxLength: 32
                           pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                           type: string

@@ -71,12 +71,14 @@ pub struct Topic {
     pub name: String,
 
     /// Number of partitions, which is the largest number of jobs that run at the same time. It can
-    /// only grow, and keys then move to other partitions. Default: 6 for a new topic.
+    /// only grow, and keys then move to other partitions. Without this field, an existing topic keeps
+    /// its number. Default: 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1000))]
     pub partitions: Option<i32>,
 
-    /// Time after which a record is deleted, also if nobody has read it. Default: 168h for a new topic.
+    /// Time after which a record is deleted, also if nobody has read it. Without this field, an existing
+    /// topic keeps its retention. Default: 168h.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::duration_between("1m", "87600h")))]
     pub retention: Option<Duration>,
