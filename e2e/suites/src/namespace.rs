@@ -166,6 +166,15 @@ impl TestNamespace {
         ready_object(self, manifest, WAIT_MAX).await
     }
 
+    /// Runs kubectl in the namespace and returns its output. No argument of `command` contains a space.
+    ///
+    /// # Errors
+    /// When it fails. The error holds what it printed to standard error.
+    pub async fn kubectl(&self, command: &str) -> Result<String> {
+        let arguments = command.split(' ').chain(["--namespace", self.name()]);
+        self.cluster.kubectl(&arguments.collect::<Vec<_>>()).await
+    }
+
     /// Cluster IP of a Service. This machine has a route to it.
     ///
     /// # Errors

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 async fn the_newest_volume_leads_when_the_config_maps_are_lost() -> Result<()> {
     in_namespace("kept-volumes", async |namespace| {
         let (database, ledger) = leave_only_claims_and_secrets(namespace).await?;
-        kubectl(namespace, "delete quota no-pods").await?;
+        namespace.kubectl("delete quota no-pods").await?;
         namespace.start(&manifest()?).await?;
         ledger.verify(&database.access("uri").await?).await?;
         let old_data = database.status().await?.old_data;
@@ -42,8 +42,8 @@ async fn rows_that_the_chosen_node_lacks_are_set_aside_and_can_be_brought_back()
             WAIT_MAX,
         )
         .await?;
-        kubectl(namespace, &format!("{choose}database-0")).await?;
-        kubectl(namespace, "delete quota no-pods").await?;
+        namespace.kubectl(&format!("{choose}database-0")).await?;
+        namespace.kubectl("delete quota no-pods").await?;
         let aside = eventually(WAIT_MAX, "the status reports the data", async || {
             let mut status = database.status().await?;
             let ready = status.condition(ConditionType::Ready);
@@ -85,22 +85,18 @@ async fn leave_only_claims_and_secrets(namespace: &TestNamespace) -> Result<(Dat
     })
     .await?;
     database.has_quorum(1).await?;
-    kubectl(namespace, "create quota no-pods --hard=pods=0").await?;
-    kubectl(
-        namespace,
-        "wait quota/no-pods --for=jsonpath={.status.hard.pods}=0",
-    )
-    .await?;
-    kubectl(namespace, "delete pod database-0").await?;
+    namespace
+        .kubectl("create quota no-pods --hard=pods=0")
+        .await?;
+    namespace
+        .kubectl("wait quota/no-pods --for=jsonpath={.status.hard.pods}=0")
+        .await?;
+    namespace.kubectl("delete pod database-0").await?;
     ledger.write_some(&database.access("uri").await?).await?;
-    kubectl(namespace, "delete databasetier database").await?;
+    namespace.kubectl("delete databasetier database").await?;
     namespace.no_pod_is_left().await?;
-    kubectl(namespace, "delete configmap --selector=orlop.dev/patroni").await?;
+    namespace
+        .kubectl("delete configmap --selector=orlop.dev/patroni")
+        .await?;
     Ok((database, ledger))
-}
-
-async fn kubectl(namespace: &TestNamespace, command: &str) -> Result<()> {
-    let words = command.split(' ').chain(["--namespace", namespace.name()]);
-    let words: Vec<_> = words.collect();
-    namespace.cluster.kubectl(&words).await.map(drop)
 }

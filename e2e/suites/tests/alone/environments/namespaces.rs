@@ -19,15 +19,6 @@ use serde_json::{Value, json};
 /// Ten times as many as a large environment has.
 const NAMESPACES: usize = 200;
 
-/// Runs kubectl in the namespace. No argument contains a space.
-async fn kubectl(environment: &TestEnvironment, command: &str) -> Result<String> {
-    let arguments: Vec<_> = command
-        .split(' ')
-        .chain(["-n", environment.name()])
-        .collect();
-    environment.namespace.cluster.kubectl(&arguments).await
-}
-
 #[tokio::test]
 #[ignore = "cargo xtask soak environments"]
 async fn soak_edits_are_reverted_but_the_objects_and_labels_of_others_stay() -> Result<()> {
@@ -85,7 +76,7 @@ async fn soak_edits_are_reverted_but_the_objects_and_labels_of_others_stay() -> 
                 "delete networkpolicy environment-out".to_owned(),
                 format!("delete environmentnamespace {}", environment.name()),
             ] {
-                kubectl(environment, &edit).await?;
+                environment.namespace.kubectl(&edit).await?;
                 eventually(WAIT_MAX, format!("'{edit}' is reverted"), async || {
                     let present = specs().await?;
                     ensure!(present == right, "{present}");
