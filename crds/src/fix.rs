@@ -69,7 +69,7 @@ impl Fix {
     /// `field` is a whole path such as `spec.backup.keep`, or a *setting* such as `storage`, which several
     /// kinds have in different places. The operator replaces a setting by its path before it reports the fix.
     pub fn change(field: impl Into<String>, sentence: impl Into<String>) -> Self {
-        Self::new(RemedyType::Change, sentence).at(field)
+        Self::new(RemedyType::Change, sentence).with_field(field)
     }
 
     pub fn run(commands: impl IntoIterator<Item = String>, sentence: impl Into<String>) -> Self {
@@ -84,14 +84,14 @@ impl Fix {
 
     /// Names the field that the problem concerns, as in [`Self::change`].
     #[must_use]
-    pub fn at(mut self, field: impl Into<String>) -> Self {
+    pub fn with_field(mut self, field: impl Into<String>) -> Self {
         self.remedy.field = Some(field.into());
         self
     }
 
     /// Names the value that the problem concerns.
     #[must_use]
-    pub fn about(mut self, value: impl Into<String>) -> Self {
+    pub fn with_value(mut self, value: impl Into<String>) -> Self {
         self.remedy.value = Some(value.into());
         self
     }
@@ -123,7 +123,7 @@ impl From<Reason> for Fix {
         use Reason as R;
         let sentence = reason.fix();
         let change = |setting| Self::change(setting, sentence);
-        let outside = |setting| Self::outside(sentence).at(setting);
+        let outside = |setting| Self::outside(sentence).with_field(setting);
         let release = |verbs: &[&str]| {
             Self::run(
                 verbs.iter().map(|verb| format!("{RELEASE} {verb}")),
@@ -140,7 +140,7 @@ impl From<Reason> for Fix {
             R::TooFewZones | R::ResizeBlocked => change("shards"),
             R::ProbeFailing => change("probes"),
             R::QueueMissing => change("source"),
-            R::MigrationFailed => release(&["promote"]).at("release.migrate"),
+            R::MigrationFailed => release(&["promote"]).with_field("release.migrate"),
             R::ReleaseHeld => release(&["promote"]),
             R::AwaitingPromotion => release(&["promote", "abort"]),
             R::ConfigMissing => outside("env"),

@@ -59,23 +59,13 @@ pub(crate) fn build(root: &Path) -> Result<PathBuf> {
 }
 
 fn copy_published(root: &Path, to: &Path) -> Result<Vec<String>> {
-    let mut list = Command::new("git");
-    list.args([
-        "ls-files",
-        "--cached",
-        "--others",
-        "--exclude-standard",
-        "--",
-    ]);
-    let files = command::output(list.args(PUBLISHED).current_dir(root), LIMIT)?;
-    let files = files.lines().filter(|file| root.join(file).is_file());
-    let copy = |file: &str| {
+    let files = workspace::files(root, &PUBLISHED)?;
+    for file in &files {
         let copy = to.join(file);
         fs::create_dir_all(copy.parent().unwrap_or(to))?;
         fs::copy(root.join(file), copy).with_context(|| format!("failed to copy {file}"))?;
-        Ok(file.to_owned())
-    };
-    files.map(copy).collect()
+    }
+    Ok(files)
 }
 
 fn settings(index: &str) -> Value {

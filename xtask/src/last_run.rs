@@ -21,8 +21,8 @@ use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
 use crate::cargo::Profile;
-use crate::command;
 use crate::progress::print_result;
+use crate::{command, workspace};
 
 /// Variable with the path of the file to which a benchmark appends its figures.
 pub(crate) const ROWS: &str = "ORLOP_BENCH_ROWS";
@@ -159,16 +159,10 @@ impl Run<'_> {
         if patterns.is_empty() {
             return Ok(None);
         }
-        let list = "ls-files -z --cached --others --exclude-standard --error-unmatch --";
-        let names = self.git(list, patterns)?;
-        // git lists new files first, and also those that were deleted without a commit.
-        let mut names: Vec<_> = names.split('\0').collect();
-        names.retain(|name| self.root.join(name).is_file());
-        names.sort_unstable();
         let mut digest = Sha256::new();
-        for name in names {
-            let content = fs::read(self.root.join(name));
-            digest.update(name);
+        for name in workspace::files(self.root, patterns)? {
+            let content = fs::read(self.root.join(&name));
+            digest.update(&name);
             digest.update(Sha256::digest(
                 content.with_context(|| format!("failed to read {name}"))?,
             ));

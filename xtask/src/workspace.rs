@@ -1,6 +1,10 @@
 //! Paths of the repository and of this program.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use crate::command;
 
 /// This program. The path from `current_exe` is that of a deleted file after a new build.
 pub(crate) const THIS_PROGRAM: &str = "/proc/self/exe";
@@ -9,6 +13,24 @@ pub(crate) const THIS_PROGRAM: &str = "/proc/self/exe";
 pub(crate) fn root() -> PathBuf {
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     package.parent().unwrap_or(package).to_owned()
+}
+
+/// The files of a checkout that git does not ignore, also those that are not added yet, as sorted paths
+/// below `root`.
+///
+/// # Errors
+/// One of the `patterns` matches no file.
+pub(crate) fn files(root: &Path, patterns: &[impl AsRef<str>]) -> anyhow::Result<Vec<String>> {
+    const LIMIT: Duration = Duration::from_mins(1);
+    let mut git = Command::new("git");
+    git.args("ls-files -z --cached --others --exclude-standard --error-unmatch --".split(' '));
+    git.args(patterns.iter().map(AsRef::as_ref));
+    let names = command::output(git.current_dir(root), LIMIT)?;
+    // git lists new files first, and also those that were deleted without a commit.
+    let names = names.split('\0').filter(|name| root.join(name).is_file());
+    let mut names: Vec<_> = names.map(str::to_owned).collect();
+    names.sort_unstable();
+    Ok(names)
 }
 
 /// Checks that cargo has started this program for the checkout in which it was compiled. With a

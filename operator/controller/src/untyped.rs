@@ -1,8 +1,9 @@
 //! Objects travel from the API server without a type, and get theirs afterwards.
 //!
 //! A typed `Api<T>` makes the compiler generate a client, a watcher and a JSON parser for each `T`. For
-//! about thirty kinds that takes minutes. So all reads use one `Api<DynamicObject>`, and [`decode`]
-//! converts a JSON value, for which `orlop-plan` has compiled the code already.
+//! about thirty kinds that takes minutes. So all watches and the reads of a pass use one
+//! `Api<DynamicObject>`, and [`decode`] converts a JSON value, for which `orlop-plan` has compiled the code
+//! already. Only events, nodes and the lease have typed clients.
 
 use kube::{
     Api, Client, Resource,

@@ -38,8 +38,8 @@ pub(crate) fn out_of_time(pair: &Pair, now: Timestamp) -> Option<Cause> {
 /// Names the Secret that has the problem, and the field that refers to it.
 pub(crate) fn of_secret(cause: Cause, name: &str, field: &str) -> Cause {
     let fix = Fix::from(cause.reason)
-        .at(format!("spec.{field}"))
-        .about(name);
+        .with_field(format!("spec.{field}"))
+        .with_value(name);
     cause
         .with_fix(fix)
         .reworded(|message| format!("Secret '{name}' of `{field}` {message}"))

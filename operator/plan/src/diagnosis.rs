@@ -56,7 +56,7 @@ impl Cause {
     /// A ConfigMap or Secret with this name does not exist, or lacks a key.
     pub(crate) fn config_missing(name: &str, message: String) -> Self {
         let reason = Reason::ConfigMissing;
-        Self::new(reason, message).with_fix(Fix::from(reason).about(name))
+        Self::new(reason, message).with_fix(Fix::from(reason).with_value(name))
     }
 
     pub(crate) fn with_fix(self, fix: Fix) -> Self {
@@ -76,8 +76,11 @@ impl Cause {
 
     /// The root cause of a component, with the failing object.
     pub(crate) fn at(self, component: &str, object: &impl fmt::Display) -> RootCause {
-        let fix = self.fix.unwrap_or_else(|| self.reason.into());
-        RootCause::new(self.reason, component, object, self.message).with_fix(fix)
+        let cause = RootCause::new(self.reason, component, object, self.message);
+        match self.fix {
+            Some(fix) => cause.with_fix(fix),
+            None => cause,
+        }
     }
 }
 
@@ -184,7 +187,7 @@ fn diagnose_waiting(status: &ContainerStatus) -> Option<Cause> {
         _ if pod_status::PULL_FAILURES.contains(&reason) => {
             let (reason, image) = (Reason::ImagePullFailed, &status.image);
             let cause = Cause::new(reason, format!("image '{image}' cannot be pulled"));
-            Some(cause.with_fix(Fix::from(reason).about(image)))
+            Some(cause.with_fix(Fix::from(reason).with_value(image)))
         }
         // The container gets a numeric user.
         _ if pod_status::refused_user(status)

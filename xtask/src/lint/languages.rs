@@ -17,7 +17,7 @@ use anyhow::{Context, Result, ensure};
 use super::QUICK_LIMIT;
 use crate::progress::Progress;
 use crate::storefront::EXAMPLE;
-use crate::{command, go, script};
+use crate::{command, go, script, workspace};
 
 const UNCHECKED: &str = "xtask/src/lint/unchecked.txt";
 
@@ -47,16 +47,6 @@ pub(super) struct Files<'a> {
 
 impl<'a> Files<'a> {
     pub(super) fn read(root: &'a Path) -> Result<Self> {
-        let mut list = Command::new("git");
-        list.args([
-            "ls-files",
-            "-z",
-            "--cached",
-            "--others",
-            "--exclude-standard",
-        ]);
-        let all = command::output(list.current_dir(root), QUICK_LIMIT)?;
-        let all = all.split('\0').filter(|file| root.join(file).is_file());
         let unchecked = fs::read_to_string(root.join(UNCHECKED));
         let unchecked = unchecked.with_context(|| format!("failed to read {UNCHECKED}"))?;
         let unchecked = unchecked
@@ -64,7 +54,7 @@ impl<'a> Files<'a> {
             .filter(|line| !line.is_empty() && !line.starts_with('#'));
         Ok(Self {
             root,
-            all: all.map(str::to_owned).collect(),
+            all: workspace::files(root, &["."])?.into_iter().collect(),
             unchecked: unchecked.map(str::to_owned).collect(),
         })
     }

@@ -57,7 +57,7 @@ pub(super) fn probe_failure(
                 Reason::Starting,
                 format!("the container is starting: {message}"),
             );
-            return deployment.map(|_| cause.with_fix(Fix::wait(fix).at("probes")));
+            return deployment.map(|_| cause.with_fix(Fix::wait(fix).with_field("probes")));
         }
     }
     let cause = |message| {

@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 use kube::Resource;
-use orlop_crds::{CommonStatus, ConditionType, Duration, Fix, Reason, RootCause};
+use orlop_crds::{CommonStatus, ConditionType, Duration, Fix, Reason, Remedy, RootCause};
 
 use super::{ConditionUpdate, Failure, Notice, Plan, Reconcile, Writes, condition, fence, remedy};
 use crate::{
@@ -31,8 +31,8 @@ pub struct Report<S> {
     pub deadline: SignedDuration,
 }
 
-/// The default `deadline` of a release. Nodes, volumes and slow programs start within this time.
-const DEADLINE: SignedDuration = SignedDuration::from_mins(10);
+const DEADLINE: SignedDuration =
+    SignedDuration::from_millis(Remedy::USUAL_WAIT.as_millis().cast_signed());
 
 impl<S> Report<S> {
     pub fn new(status: S, readiness: impl Into<Option<Readiness>>, writes: Writes) -> Self {

@@ -19,6 +19,11 @@ impl Invalid {
             message: message.into(),
         }
     }
+
+    /// The same for a path below `spec`, such as `edge.cors`.
+    pub(crate) fn in_spec(field: &str, message: &str) -> Self {
+        Self::new(format!("spec.{field}"), message)
+    }
 }
 
 impl fmt::Display for Invalid {

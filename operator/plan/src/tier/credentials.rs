@@ -33,8 +33,8 @@ pub(crate) struct Credentials(BTreeMap<&'static str, String>);
 impl Credentials {
     /// Reads the credentials from the tier's Secrets and generates those that are missing.
     pub(crate) fn of(tier: &Tier, wanted: &[Credential], observed: &Observed) -> Self {
-        let auth = secret(&tier.object_name("auth"), observed);
-        let binding = secret(&tier.object_name("binding"), observed);
+        let auth = secret(&tier.auth_secret(), observed);
+        let binding = secret(&tier.binding_secret(), observed);
         let value = |credential: &Credential| {
             let kept = auth.and_then(|secret| text(secret, credential.key));
             let published = || text(binding?, credential.published?);
@@ -59,7 +59,7 @@ impl Credentials {
     pub(crate) fn auth(&self, tier: &Tier, files: BTreeMap<&'static str, String>) -> Secret {
         let values = self.0.clone().into_iter().chain(files);
         Secret {
-            metadata: tier.metadata_beside_data(tier.object_name("auth")),
+            metadata: tier.metadata_beside_data(tier.auth_secret()),
             immutable: Some(true),
             type_: Some("Opaque".to_owned()),
             data: Some(bytes(values)),
@@ -73,7 +73,7 @@ impl Credentials {
 pub(crate) fn binding(tier: &Tier, entries: BTreeMap<&'static str, String>) -> Secret {
     let kind = entries.get("type").map(String::as_str).unwrap_or_default();
     Secret {
-        metadata: tier.metadata(tier.object_name("binding")),
+        metadata: tier.metadata(tier.binding_secret()),
         type_: Some(format!("servicebinding.io/{kind}")),
         data: Some(bytes(entries)),
         ..Secret::default()

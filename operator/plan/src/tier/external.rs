@@ -46,7 +46,7 @@ pub(crate) fn entries(
             .at(&tier.component, &secret)
             .with_fix(
                 Fix::outside("correct the Secret, or `external.secretName`")
-                    .at("spec.external.secretName"),
+                    .with_field("spec.external.secretName"),
             )
     })
 }

@@ -72,6 +72,16 @@ impl Tier {
         format!("{}-{part}", self.name)
     }
 
+    /// Name of the Secret with all its [credentials].
+    pub(crate) fn auth_secret(&self) -> String {
+        self.object_name("auth")
+    }
+
+    /// Name of the Secret with the credentials of its clients.
+    pub(crate) fn binding_secret(&self) -> String {
+        self.object_name("binding")
+    }
+
     /// DNS name of one of its Services, valid in all namespaces.
     pub(crate) fn host(&self, service: &str, cluster_domain: &str) -> String {
         names::host(service, &self.namespace, cluster_domain)

@@ -126,7 +126,7 @@ impl Pass<'_> {
         let fix = format!(
             "check Secret '{secret}', and that firewalls and the chart's `networkPolicy.extraEgress` admit the connection"
         );
-        cause.with_fix(Fix::outside(fix).about(secret))
+        cause.with_fix(Fix::outside(fix).with_value(secret))
     }
 
     /// The cause while queues or topics are missing.
@@ -136,7 +136,7 @@ impl Pass<'_> {
             Hosting::Own(_) => cause,
             Hosting::External { secret } => cause.with_fix(Fix::wait(format!(
                     "if it takes long, allow the user in Secret '{secret}' to create and configure {what}"
-                )).at("spec.external.secretName")),
+                )).with_field("spec.external.secretName")),
         }
     }
 

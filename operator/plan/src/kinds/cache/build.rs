@@ -165,11 +165,14 @@ fn stateful_sets(
     nodes.iter().map(stateful_set).collect()
 }
 
-/// Names of the Secrets of the cache `tier`.
-pub(super) fn secrets(tier: &str) -> Vec<String> {
-    ["auth", "binding", "access"]
-        .map(|part| format!("{tier}-{part}"))
-        .into()
+/// Names of the Secrets of a cache.
+pub(super) fn secrets(cache: &ValidatedCache) -> Vec<String> {
+    let tier = &cache.tier;
+    vec![
+        tier.auth_secret(),
+        tier.binding_secret(),
+        tier.object_name("access"),
+    ]
 }
 
 /// DNS name of the Service for clients. It reaches the proxy, or else any node.

@@ -38,7 +38,7 @@ pub struct ExternalCache {
 }
 
 pub(super) fn secrets(cache: &ExternalCache) -> Vec<String> {
-    let own = ["auth", "binding"].map(|part| cache.tier.object_name(part));
+    let own = [cache.tier.auth_secret(), cache.tier.binding_secret()];
     [
         &own[..],
         std::slice::from_ref(&cache.secret),

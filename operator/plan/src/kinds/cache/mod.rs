@@ -87,7 +87,7 @@ impl Reconcile for CacheTier {
     fn unwatched(cache: &Hosting, observed: &Observed) -> Vec<ObjectName> {
         match cache {
             Hosting::Own(cache) => [
-                ObjectName::secrets(build::secrets(&cache.tier.name)),
+                ObjectName::secrets(build::secrets(cache)),
                 ObjectName::secrets(tls::secrets(cache.proxy.as_ref())),
                 cache
                     .volumes

@@ -167,7 +167,7 @@ fn replica(ready: bool) -> NodeState {
 
 /// `None` until the credentials are stored: before that, each pass generates others.
 pub(super) fn source(cache: &ValidatedCache, observed: &Observed) -> Option<ValkeySource> {
-    observed.get(Kind::Secret, &cache.tier.object_name("auth"))?;
+    observed.get(Kind::Secret, &cache.tier.auth_secret())?;
     let credentials = CacheCredentials::of(cache, observed);
     let nodes = workloads::pods(cache, observed).into_iter();
     Some(ValkeySource {

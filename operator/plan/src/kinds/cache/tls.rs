@@ -56,7 +56,7 @@ impl Certificate {
             }
             Err(problem) => (read(&copy_name(&proxy.tier)).ok(), Some(problem)),
         };
-        let binding = observed.secret(&proxy.tier.object_name("binding"));
+        let binding = observed.secret(&proxy.tier.binding_secret());
         let uri = binding.and_then(|binding| credentials::text(binding, "uri"));
         let (pair, authority) = served.unzip();
         Self {

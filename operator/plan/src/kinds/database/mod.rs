@@ -51,12 +51,11 @@ impl Reconcile for DatabaseTier {
 
     fn unwatched(database: &ValidatedDatabase, observed: &Observed) -> Vec<ObjectName> {
         let tier = &database.tier;
-        let auth = || tier.object_name("auth");
         let (credentials, of_engine) = match &database.engine {
             Engine::External { secret_name, .. } => (secret_name.clone(), Vec::new()),
-            Engine::MongoDb(mongodb) => (auth(), mongodb.unwatched(observed)),
+            Engine::MongoDb(mongodb) => (tier.auth_secret(), mongodb.unwatched(observed)),
             Engine::Postgres(postgres) => (
-                auth(),
+                tier.auth_secret(),
                 postgres::unwatched(Pass::new(tier, postgres, observed)),
             ),
         };

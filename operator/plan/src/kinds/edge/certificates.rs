@@ -75,7 +75,7 @@ impl<'a> Certificates<'a> {
         observed: &Observed,
         now: Timestamp,
     ) -> Self {
-        let copies = copies.iter().filter_map(|name| secret(name, observed));
+        let copies = copies.iter().filter_map(|name| observed.secret(name));
         let copies: Vec<_> = copies.collect();
         let certificates = edge.tls.iter();
         let certificates = certificates.map(|it| Certificate::new(it, &copies, observed, now));
@@ -134,7 +134,9 @@ impl<'a> Certificates<'a> {
 impl<'a> Certificate<'a> {
     fn new(declared: &'a EdgeTls, copies: &[&Secret], observed: &Observed, now: Timestamp) -> Self {
         let name = &declared.secret_name;
-        let found = secret(name, observed).ok_or_else(|| missing("does not exist".to_owned()));
+        let found = observed
+            .secret(name)
+            .ok_or_else(|| missing("does not exist".to_owned()));
         let (stored, problem) = match found.and_then(read) {
             Ok(pair) => (Some(pair.clone()), out_of_time(&pair, now)),
             Err(problem) => (None, Some(problem)),
@@ -163,9 +165,4 @@ fn renew_by(pair: &Pair) -> Timestamp {
     let lifetime = pair.not_after.duration_since(pair.not_before);
     let time = pair.not_after.checked_sub(WARNING_MAX.min(lifetime / 4));
     whole_second(time.unwrap_or(pair.not_after))
-}
-
-fn secret<'a>(name: &str, observed: &'a Observed) -> Option<&'a Secret> {
-    let mut secrets = observed.secrets.iter();
-    secrets.find(|secret| secret.metadata.name.as_deref() == Some(name))
 }

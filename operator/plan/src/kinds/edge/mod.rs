@@ -18,7 +18,7 @@ pub(crate) use self::{
 };
 use crate::{Owner, names::EDGE};
 
-/// What the edge needs to know about its application.
+/// The identity of an application, and the settings that its edge needs.
 #[derive(Clone, Debug)]
 pub(crate) struct Application {
     pub(crate) name: String,
@@ -32,7 +32,7 @@ pub(crate) struct Application {
 
 impl Application {
     /// Name of a component's objects.
-    fn object_name(&self, component: &str) -> String {
+    pub(crate) fn object_name(&self, component: &str) -> String {
         format!("{}-{component}", self.name)
     }
 
@@ -41,7 +41,7 @@ impl Application {
         self.object_name(EDGE)
     }
 
-    fn owner(&self) -> Owner<'_> {
+    pub(crate) fn owner(&self) -> Owner<'_> {
         Owner {
             kind: "AppPlatform",
             name: &self.name,

@@ -37,13 +37,13 @@ pub(crate) fn validate(routed: &[Routed<'_>], edge: &Edge) -> Result<(), Invalid
     for range in &edge.trusted_proxies {
         if Range::parse(range).is_none() {
             let message = format!("must be IP addresses or ranges of them, but one is '{range}'");
-            return Err(invalid("edge.trustedProxies", &message));
+            return Err(Invalid::in_spec("edge.trustedProxies", &message));
         }
     }
     let all = routed.iter().flat_map(|it| it.routes);
     if all.filter(|it| it.rate_limit.is_some()).count() > RATE_LIMITS_MAX {
         let message = format!("must have at most {RATE_LIMITS_MAX} with a `rateLimit`");
-        return Err(invalid("routes", &message));
+        return Err(Invalid::in_spec("routes", &message));
     }
     let servers = nginx::servers(routed, &edge.tls);
     let count: usize = servers.iter().map(nginx::Server::route_count).sum();
@@ -51,7 +51,7 @@ pub(crate) fn validate(routed: &[Routed<'_>], edge: &Edge) -> Result<(), Invalid
         let message = format!(
             "must be at most {ROUTES_MAX} for all hosts together, but are {count}; a route without `host` counts for each host, and a route with `cdn` counts six times, and one with `compress` once more"
         );
-        return Err(invalid("routes", &message));
+        return Err(Invalid::in_spec("routes", &message));
     }
     Ok(())
 }
@@ -91,12 +91,8 @@ fn plain<'a>(field: &str, mut texts: impl Iterator<Item = &'a str>) -> Result<()
             "must only have letters, digits and the characters {PLAIN}, but has '{}'",
             text.escape_debug()
         );
-        Err(invalid(field, &message))
+        Err(Invalid::in_spec(field, &message))
     })
-}
-
-fn invalid(field: &str, message: &str) -> Invalid {
-    Invalid::new(format!("spec.{field}"), message)
 }
 
 #[cfg(test)]

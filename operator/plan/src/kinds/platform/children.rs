@@ -13,7 +13,7 @@ use orlop_crds::{
 };
 
 use super::{release_settings::template_with_defaults, validate::ValidatedPlatform};
-use crate::{Kind, Object, Owner};
+use crate::{Kind, Object};
 
 /// Used components come before their users.
 pub(super) fn objects(platform: &ValidatedPlatform) -> Vec<Object> {
@@ -96,16 +96,18 @@ fn with_object_names(platform: &ValidatedPlatform, api: &Api) -> Api {
     }
     let mut graphql = graphql.clone();
     for field in graphql.iter_mut().flat_map(|graphql| &mut graphql.fields) {
-        field.remote.service = platform.object_name(&field.remote.service);
+        field.remote.service = platform.application.object_name(&field.remote.service);
     }
     let mut types = types.clone();
     for event in types.iter_mut().flat_map(|declared| &mut declared.events) {
         let broker = platform.broker_of(&event.publish);
-        event.publish.broker = broker.map(|broker| platform.object_name(&broker.name));
+        event.publish.broker = broker.map(|broker| platform.application.object_name(&broker.name));
     }
     Api {
-        database: platform.object_name(database),
-        cache: cache.as_deref().map(|cache| platform.object_name(cache)),
+        database: platform.application.object_name(database),
+        cache: cache
+            .as_deref()
+            .map(|cache| platform.application.object_name(cache)),
         base_path: base_path.clone(),
         types,
         auth: auth.clone(),
@@ -167,7 +169,7 @@ pub(super) fn used_object(platform: &ValidatedPlatform, component: &str) -> Use 
     let kind = platform.kind_of(component);
     let reference = |expected: Kind| {
         (kind == Some(expected)).then(|| ObjectReference {
-            name: platform.object_name(component),
+            name: platform.application.object_name(component),
         })
     };
     let mut brokers = platform.spec.brokers.iter();
@@ -192,7 +194,7 @@ fn worker(platform: &ValidatedPlatform, component: &WorkerComponent) -> WorkerPo
     let topic = spec.source.kafka.iter_mut().map(|it| &mut it.broker);
     let handler = spec.handler.iter_mut().map(|it| &mut it.http.service);
     for name in queue.chain(topic).chain(handler) {
-        *name = platform.object_name(name);
+        *name = platform.application.object_name(name);
     }
     let uses = component.uses.iter();
     spec.uses = uses.map(|used| used_object(platform, &used.name)).collect();
@@ -216,16 +218,7 @@ fn worker(platform: &ValidatedPlatform, component: &WorkerComponent) -> WorkerPo
 }
 
 fn metadata(platform: &ValidatedPlatform, component: &str) -> ObjectMeta {
-    let owner = owner(platform);
-    let labels = owner.labels(component, Some(&platform.name));
-    owner.child(platform.object_name(component), labels)
-}
-
-pub(super) fn owner(platform: &ValidatedPlatform) -> Owner<'_> {
-    Owner {
-        kind: "AppPlatform",
-        name: &platform.name,
-        namespace: &platform.namespace,
-        uid: &platform.uid,
-    }
+    let owner = platform.application.owner();
+    let labels = owner.labels(component, Some(&platform.application.name));
+    owner.child(platform.application.object_name(component), labels)
 }

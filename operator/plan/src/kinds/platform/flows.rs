@@ -22,15 +22,16 @@ pub(super) fn of(
     edge: Option<&DesiredEdge<'_>>,
     observed: &Observed,
 ) -> Vec<Flow> {
-    let application = Pods::of(Kind::AppPlatform, &platform.name);
+    let application = Pods::of(Kind::AppPlatform, &platform.application.name);
     let mut all = BTreeSet::new();
     if let Some(edge) = edge {
         let pods = &application.part(EDGE);
         all.insert(flow(Peer::Anywhere, pods, EDGE_PORTS));
         all.insert(flow(Peer::Monitoring, pods, [METRICS_PORT]));
         let routed = platform.routed().into_iter();
-        let routed =
-            routed.map(|it| ObjectName::new(Kind::AppService, &platform.object_name(it.name)));
+        let routed = routed.map(|it| {
+            ObjectName::new(Kind::AppService, &platform.application.object_name(it.name))
+        });
         // Pods with an earlier configuration still forward to a service that has lost its route.
         let earlier = observed.children.iter().map(Object::name);
         let earlier = earlier.filter(|it| it.kind == Kind::AppService && edge.leads_to(&it.name));
@@ -60,7 +61,7 @@ pub(super) fn isolation(
     observed: &Observed,
 ) -> Option<Isolation> {
     let scope = scope(platform)?;
-    let name = ObjectName::new(Kind::AppPlatform, &platform.name);
+    let name = ObjectName::new(Kind::AppPlatform, &platform.application.name);
     let others = observed
         .surroundings
         .neighbours
@@ -69,12 +70,12 @@ pub(super) fn isolation(
     let mut neighbours: Vec<_> = others.cloned().collect();
     neighbours.push(Neighbour {
         name,
-        application: Some(platform.name.clone()),
+        application: Some(platform.application.name.clone()),
         flows: own.to_vec(),
         reason: None,
         broken_rules: 0,
     });
-    let owner = children::owner(platform);
+    let owner = platform.application.owner();
     Some(Isolation::new(
         (&owner, scope),
         &neighbours,
@@ -87,5 +88,5 @@ pub(super) fn scope(platform: &ValidatedPlatform) -> Option<Scope<'_>> {
     platform
         .spec
         .isolated
-        .then_some(Scope::Application(&platform.name))
+        .then_some(Scope::Application(&platform.application.name))
 }

@@ -190,7 +190,7 @@ impl Handover<'_> {
     }
 
     fn component(&self, name: &ObjectName) -> String {
-        let prefix = self.platform.object_name("");
+        let prefix = self.platform.application.object_name("");
         let component = name.name.strip_prefix(&prefix);
         component.unwrap_or(&name.name).to_owned()
     }

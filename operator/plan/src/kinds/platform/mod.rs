@@ -104,7 +104,7 @@ impl Reconcile for AppPlatform {
         let of_components = components
             .iter()
             .flat_map(|it| rules::broken_rules(it, rules));
-        let name = ObjectName::new(Kind::AppPlatform, &platform.name);
+        let name = ObjectName::new(Kind::AppPlatform, &platform.application.name);
         let of_jobs = platform
             .spec
             .jobs

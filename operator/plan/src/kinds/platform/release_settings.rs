@@ -65,7 +65,7 @@ pub(super) fn refusal(platform: &ValidatedPlatform, observed: &Observed) -> Opti
         preview.is_some_and(Preview::is_at_edge)
     };
     let was_accepted = |name: &str| {
-        let stored = observed.get(Kind::AppService, &platform.object_name(name));
+        let stored = observed.get(Kind::AppService, &platform.application.object_name(name));
         matches!(stored, Some(Object::AppService(it)) if is_at_edge(&it.spec.template))
     };
     let Released { list, name, .. } = components(&platform.spec)

@@ -33,7 +33,7 @@ pub(super) fn status(
     let children = platform.components().into_iter();
     let children = children.filter(|(_, kind)| kind.is_own());
     let children = children.map(|(component, kind)| {
-        let name = ObjectName::new(kind, &platform.object_name(component));
+        let name = ObjectName::new(kind, &platform.application.object_name(component));
         let child = observed.get(kind, &name.name);
         let held = held.get(&name);
         let held = held.map(|awaited| format!("it keeps its old spec until '{awaited}' is ready"));
@@ -106,7 +106,7 @@ pub(super) fn deadline(
     let worst = worst(components)?;
     let child = observed.get(
         Kind::parse(&worst.kind)?,
-        &platform.object_name(&worst.name),
+        &platform.application.object_name(&worst.name),
     )?;
     let stalled = child.status()?.condition(ConditionType::Stalled);
     Some(if stalled.is_some_and(|stalled| stalled.status == "True") {
@@ -160,7 +160,7 @@ fn edge_status(
         None
     };
     let cause = edge.certificates.problem().or(of_pods);
-    let cause = cause.map(|cause| platform.located(cause.at(EDGE, &object)));
+    let cause = cause.map(|cause| platform.with_complete_fix(cause.at(EDGE, &object)));
     let warning = || {
         let Cause {
             reason, message, ..
@@ -183,6 +183,10 @@ fn edge_status(
 
 fn edge_endpoint(platform: &ValidatedPlatform) -> String {
     let name = platform.application.edge_name();
-    let host = host(&name, &platform.namespace, &platform.cluster_domain);
+    let host = host(
+        &name,
+        &platform.application.namespace,
+        &platform.application.cluster_domain,
+    );
     format!("http://{host}")
 }

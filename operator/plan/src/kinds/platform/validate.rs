@@ -33,23 +33,14 @@ const NAME_CHARS_MAX: usize = 30;
 /// be resolved.
 #[derive(Clone, Debug)]
 pub struct ValidatedPlatform {
-    pub(crate) name: String,
-    pub(crate) namespace: String,
-    pub(crate) uid: String,
+    pub(crate) application: Application,
     pub(crate) spec: AppPlatformSpec,
     pub(crate) jobs: Vec<ValidatedJob>,
     /// `None` if no component has a route.
     pub(crate) edge: Option<Edge>,
-    pub(crate) application: Application,
-    pub(crate) cluster_domain: String,
 }
 
 impl ValidatedPlatform {
-    /// Name of a component's objects.
-    pub(crate) fn object_name(&self, component: &str) -> String {
-        format!("{}-{component}", self.name)
-    }
-
     /// Name of each component and kind of its object. Used components come before their users.
     pub(crate) fn components(&self) -> Vec<(&str, Kind)> {
         components(&self.spec)
@@ -68,7 +59,7 @@ impl ValidatedPlatform {
     }
 
     /// Completes the fix of the edge or of a job. They have no objects of Orlop that could do so.
-    pub(crate) fn located(&self, mut cause: RootCause) -> RootCause {
+    pub(crate) fn with_complete_fix(&self, mut cause: RootCause) -> RootCause {
         let job = self
             .spec
             .jobs
@@ -84,7 +75,7 @@ impl ValidatedPlatform {
         };
         remedy::complete(
             &mut cause,
-            &ObjectName::new(Kind::AppPlatform, &self.name),
+            &ObjectName::new(Kind::AppPlatform, &self.application.name),
             field,
         );
         cause
@@ -115,7 +106,7 @@ pub(crate) fn validate(
     let components = components(spec);
     unique(components.iter().map(|(name, _)| *name), "name")?;
     if components.iter().any(|(name, _)| *name == EDGE) {
-        return Err(invalid("name", "must not be 'edge'"));
+        return Err(Invalid::in_spec("name", "must not be 'edge'"));
     }
     let addresses: Vec<_> = routed(spec).flat_map(|it| it.addresses()).collect();
     unique(addresses.iter().map(String::as_str), "routes[].path")?;
@@ -132,7 +123,7 @@ pub(crate) fn validate(
         .then(|| spec.edge.clone().unwrap_or_default());
     if let Some(edge) = &edge {
         if settings.images.edge.is_empty() {
-            return Err(invalid(
+            return Err(Invalid::in_spec(
                 "routes",
                 "must be empty: this operator was installed without an image for the edge",
             ));
@@ -149,14 +140,10 @@ pub(crate) fn validate(
         counts_clients: spec.counts_clients(),
     };
     Ok(ValidatedPlatform {
-        name: application.name.clone(),
-        namespace: application.namespace.clone(),
-        uid: application.uid.clone(),
+        application,
         spec: spec.clone(),
         jobs,
         edge,
-        application,
-        cluster_domain: settings.cluster_domain.clone(),
     })
 }
 
@@ -202,7 +189,7 @@ fn cache_names(platform: &str, spec: &AppPlatformSpec) -> Result<(), Invalid> {
         let message = format!(
             "must be at most {chars_max} characters in an application of this name, but is '{name}'"
         );
-        Err(invalid("caches[].name", &message))
+        Err(Invalid::in_spec("caches[].name", &message))
     })
 }
 
@@ -225,7 +212,7 @@ fn references(spec: &AppPlatformSpec, components: &[(&str, Kind)]) -> Result<(),
         }
         let kinds: Vec<_> = wanted.iter().map(|kind| kind.as_str()).collect();
         let kinds = kinds.join(" or ");
-        Err(invalid(
+        Err(Invalid::in_spec(
             &field,
             &format!("must name a component that is a {kinds}, but is '{name}'"),
         ))
@@ -249,7 +236,7 @@ fn references(spec: &AppPlatformSpec, components: &[(&str, Kind)]) -> Result<(),
         let mut databases = spec.databases.iter();
         if databases.any(|it| it.name == api.api.database && it.spec.is_mongodb()) {
             let message = "must name a PostgreSQL and not a MongoDB, because an API stores its types in tables";
-            return Err(invalid(&field("database"), message));
+            return Err(Invalid::in_spec(&field("database"), message));
         }
         if let Some(cache) = &api.api.cache {
             exists(field("cache"), cache, &[Kind::CacheTier])?;
@@ -283,7 +270,7 @@ fn events(spec: &AppPlatformSpec) -> Result<(), Invalid> {
                     api.name, declared.name, event.name
                 );
                 let Some(broker) = broker_of(spec, &event.publish) else {
-                    return Err(invalid(
+                    return Err(Invalid::in_spec(
                         &format!("{field}.broker"),
                         "must be the name of a broker of this application",
                     ));
@@ -293,7 +280,7 @@ fn events(spec: &AppPlatformSpec) -> Result<(), Invalid> {
                 if broker.spec.retry_of(name).is_none() || has_topic != broker.spec.kafka.is_some()
                 {
                     let what = if has_topic { "topic" } else { "queue" };
-                    return Err(invalid(
+                    return Err(Invalid::in_spec(
                         &format!("{field}.{what}"),
                         &format!(
                             "must be a {what} that is declared on '{}', but is '{name}'",
@@ -330,7 +317,10 @@ fn file_settings(spec: &AppPlatformSpec) -> Result<(), Invalid> {
         ];
         if let Some((field, _)) = settings.iter().find(|(_, is_set)| *is_set) {
             let message = "must not be set for an API or with the protocol GRPC";
-            return Err(invalid(&format!("routes[{}].{field}", route.name), message));
+            return Err(Invalid::in_spec(
+                &format!("routes[{}].{field}", route.name),
+                message,
+            ));
         }
     }
     Ok(())
@@ -340,17 +330,13 @@ fn unique<'a>(values: impl Iterator<Item = &'a str>, field: &str) -> Result<(), 
     let mut unique = BTreeSet::new();
     for value in values {
         if !unique.insert(value) {
-            return Err(invalid(
+            return Err(Invalid::in_spec(
                 field,
                 &format!("must be unique, but '{value}' occurs twice"),
             ));
         }
     }
     Ok(())
-}
-
-fn invalid(field: &str, message: &str) -> Invalid {
-    Invalid::new(format!("spec.{field}"), message)
 }
 
 #[cfg(test)]

@@ -104,7 +104,7 @@ impl<'a> Origin<'a> {
                 Fix::outside(
                     "create a Restore that names the store of the backups in `from.store`",
                 )
-                .at("spec.from.store"),
+                .with_field("spec.from.store"),
             )
         })?;
         // The server of a database does not serve a bucket that another one has written.

@@ -250,12 +250,7 @@ fn env(nodes: &Nodes) -> Vec<EnvVar> {
         // The directory of the data contains this name, so it must not depend on the pod's address.
         variable("RABBITMQ_NODENAME", format!("rabbit@$(POD_NAME).{domain}")),
         variable("RABBITMQ_USE_LONGNAME", "true"),
-        from_secret(
-            "RABBITMQ_ERLANG_COOKIE",
-            &tier.object_name("auth"),
-            COOKIE,
-            true,
-        ),
+        from_secret("RABBITMQ_ERLANG_COOKIE", &tier.auth_secret(), COOKIE, true),
         variable("RABBITMQ_CONFIG_FILE", format!("{CONFIG_PATH}/{CONF}")),
         variable(
             "RABBITMQ_ADVANCED_CONFIG_FILE",

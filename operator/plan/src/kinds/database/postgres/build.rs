@@ -31,7 +31,6 @@ use crate::{
 };
 
 /// Suffixes of the object names.
-pub(super) const AUTH: &str = "auth";
 const CONFIG: &str = "config";
 const NODES: &str = "nodes";
 
@@ -143,7 +142,7 @@ impl<'a> Builder<'a> {
             shared_memory: (rendering != Rendering::V1).then_some(shared_memory),
             mounted: vec![
                 Mounted::config_map(tier.object_name(CONFIG), CONFIG_DIR),
-                Mounted::secret(tier.object_name(AUTH), AUTH_DIR),
+                Mounted::secret(tier.auth_secret(), AUTH_DIR),
             ],
             config: if runner.start.has_agent {
                 self.keys.fingerprint(&config)

@@ -50,7 +50,7 @@ pub(crate) fn plan(
                 .at(&tier.component, &secret)
                 .with_fix(
                     Fix::outside("create what is missing, or correct `external.secretName`")
-                        .at("spec.external.secretName"),
+                        .with_field("spec.external.secretName"),
                 );
             (Vec::new(), cause.into())
         }

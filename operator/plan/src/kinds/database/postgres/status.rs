@@ -182,8 +182,9 @@ impl View<'_> {
             let message =
                 "the last primary is unknown, so this volume must be compared with the others";
             let reason = Reason::Starting;
-            let starting =
-                Cause::new(reason, message.to_owned()).with_fix(Fix::from(reason).at("storage"));
+            // A wait that concerns a field is no routine, so the condition shows its fix.
+            let starting = Cause::new(reason, message.to_owned())
+                .with_fix(Fix::from(reason).with_field("storage"));
             let cause = self.failure(*node).filter(|cause| cause.reason != reason);
             let cause = cause.unwrap_or_else(|| self.at_node(*node, starting));
             // The remedy stays that of the node. Only a person may decide to go on without its data.

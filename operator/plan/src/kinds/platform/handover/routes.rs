@@ -19,7 +19,10 @@ struct Entry<'a> {
 
 pub(in crate::kinds::platform) fn served(handover: &Handover<'_>) -> Routes {
     let object = |it: &Routed<'_>| {
-        ObjectName::new(Kind::AppService, &handover.platform.object_name(it.name))
+        ObjectName::new(
+            Kind::AppService,
+            &handover.platform.application.object_name(it.name),
+        )
     };
     // Without a record, the declared routes apply at once.
     let recorded = Routes::recorded(&handover.platform.application, handover.observed);

@@ -29,8 +29,8 @@ pub(super) fn claims(
     platform: &ValidatedPlatform,
     job: &ValidatedJob,
 ) -> Vec<PersistentVolumeClaim> {
-    let owner = children::owner(platform);
-    let labels = owner.labels(&job.declared.name, Some(&platform.name));
+    let owner = platform.application.owner();
+    let labels = owner.labels(&job.declared.name, Some(&platform.application.name));
     volumes::claims(&job.declared.extensions.volumes, &job.name, |name| {
         owner.child(name, labels.clone())
     })
@@ -162,7 +162,11 @@ fn template(platform: &ValidatedPlatform, job: &ValidatedJob, users: &Users) -> 
         extensions: extensions.clone(),
         // Each run reads the present values.
         copies: &Copies::default(),
-        bindings: bindings::of_uses(&targets, &platform.namespace, &platform.cluster_domain),
+        bindings: bindings::of_uses(
+            &targets,
+            &platform.application.namespace,
+            &platform.application.cluster_domain,
+        ),
     };
     let main = Container {
         name: name.clone(),
@@ -198,12 +202,18 @@ fn metadata(
     let note = (!users.is_empty()).then(|| (labels::RUN_AS_USER.to_owned(), users.to_string()));
     ObjectMeta {
         annotations: note.map(|note| [note].into()),
-        ..children::owner(platform).child(name, labels_of(platform, job))
+        ..platform
+            .application
+            .owner()
+            .child(name, labels_of(platform, job))
     }
 }
 
 fn labels_of(platform: &ValidatedPlatform, job: &ValidatedJob) -> BTreeMap<String, String> {
-    let mut labels = children::owner(platform).labels(&job.declared.name, Some(&platform.name));
+    let mut labels = platform
+        .application
+        .owner()
+        .labels(&job.declared.name, Some(&platform.application.name));
     labels.insert(labels::REVISION.to_owned(), job.revision.to_string());
     labels
 }

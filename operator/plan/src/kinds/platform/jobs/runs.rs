@@ -200,7 +200,7 @@ impl<'a> Runs<'a> {
         let mut components = self.job.declared.uses.iter().map(|it| it.name.as_str());
         let unready = components.find(|component| {
             let kind = self.platform.kind_of(component);
-            let name = self.platform.object_name(component);
+            let name = self.platform.application.object_name(component);
             let used = kind.and_then(|kind| self.observed.get(kind, &name));
             let status = used.and_then(Object::status);
             !status.is_some_and(CommonStatus::is_ready)

@@ -32,7 +32,10 @@ impl Runs<'_> {
             None => self.single_run_cause(&runs),
         };
         let kind = object.kind;
-        let cause = cause.map(|cause| self.platform.located(cause.at(component, &object)));
+        let cause = cause.map(|cause| {
+            self.platform
+                .with_complete_fix(cause.at(component, &object))
+        });
         let message = cause.as_ref().map(ToString::to_string);
         ComponentStatus {
             name: component.clone(),

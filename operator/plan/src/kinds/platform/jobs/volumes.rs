@@ -136,7 +136,10 @@ impl<'a> SingleWriter<'a> {
     fn workload(&self, claim: &ObjectName) -> Option<String> {
         let spec = &self.platform.spec;
         let services = spec.services.iter().map(|it| {
-            let name = ObjectName::new(Kind::AppService, &self.platform.object_name(&it.name));
+            let name = ObjectName::new(
+                Kind::AppService,
+                &self.platform.application.object_name(&it.name),
+            );
             (
                 name,
                 &it.container.extensions,
@@ -144,7 +147,10 @@ impl<'a> SingleWriter<'a> {
             )
         });
         let workers = spec.workers.iter().map(|it| {
-            let name = ObjectName::new(Kind::WorkerPool, &self.platform.object_name(&it.name));
+            let name = ObjectName::new(
+                Kind::WorkerPool,
+                &self.platform.application.object_name(&it.name),
+            );
             (name, &it.spec.extensions, it.spec.replicas != Some(0))
         });
         let live = self.observed.children.iter().filter_map(|child| {

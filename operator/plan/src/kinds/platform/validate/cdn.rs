@@ -6,7 +6,6 @@ use orlop_crds::{
     edge::{Route, RouteProtocol},
 };
 
-use super::invalid;
 use crate::Invalid;
 
 pub(super) fn validate(spec: &AppPlatformSpec) -> Result<(), Invalid> {
@@ -17,7 +16,7 @@ pub(super) fn validate(spec: &AppPlatformSpec) -> Result<(), Invalid> {
             combination(&field, route)?;
             if purge(route).is_some_and(|purge| Some(purge) != first) {
                 let message = "must be equal in all routes of the API that have it";
-                return Err(invalid(&format!("{field}.purge"), message));
+                return Err(Invalid::in_spec(&format!("{field}.purge"), message));
             }
         }
     }
@@ -27,7 +26,7 @@ pub(super) fn validate(spec: &AppPlatformSpec) -> Result<(), Invalid> {
             combination(&field, route)?;
             if purge(route).is_some() {
                 let message = "must not be set for a service: only an API purges; let the service send the purge requests";
-                return Err(invalid(&format!("{field}.purge"), message));
+                return Err(Invalid::in_spec(&format!("{field}.purge"), message));
             }
         }
     }
@@ -36,12 +35,15 @@ pub(super) fn validate(spec: &AppPlatformSpec) -> Result<(), Invalid> {
 
 fn combination(field: &str, route: &Route) -> Result<(), Invalid> {
     if route.cdn.is_some() && route.protocol() == RouteProtocol::Grpc {
-        return Err(invalid(field, "must not be set with the protocol GRPC"));
+        return Err(Invalid::in_spec(
+            field,
+            "must not be set with the protocol GRPC",
+        ));
     }
     if route.is_cached_at_edge() && purge(route).is_some() {
         let message =
             "must not be set with `purge`, because the cache of the edge cannot be purged";
-        return Err(invalid(&format!("{field}.edgeTtl"), message));
+        return Err(Invalid::in_spec(&format!("{field}.edgeTtl"), message));
     }
     Ok(())
 }

@@ -4,7 +4,6 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use orlop_crds::app_platform::{JobComponent, JobRun};
 use serde_json::Value;
 
-use super::invalid;
 use crate::{
     Invalid,
     program::{self, revision::Revision, volumes},
@@ -32,10 +31,11 @@ pub(super) fn validate(
     program::check((&declared.program, &declared.extensions), &declared.name, 1).map_err(
         |refused| {
             let within = refused.field.trim_start_matches("spec.");
-            invalid(&format!("{field}.{within}"), &refused.message)
+            Invalid::in_spec(&format!("{field}.{within}"), &refused.message)
         },
     )?;
-    let revision = revision(declared).map_err(|error| invalid(&field, &error.to_string()))?;
+    let revision =
+        revision(declared).map_err(|error| Invalid::in_spec(&field, &error.to_string()))?;
     let annotations = metadata.annotations.as_ref();
     let request = annotations.and_then(|all| all.get(&JobRun::request_annotation(&declared.name)));
     let request = request.filter(|text| {
