@@ -34,6 +34,9 @@ pub struct Writes {
     pub failed: usize,
     /// Idle connections that the proxy has closed.
     pub reconnects: usize,
+    /// Writes that were acknowledged within [`Self::PUNCTUAL`]. The load catches up after a stall, so the
+    /// number of all writes does not show one.
+    pub punctual: usize,
     /// Longest time from the schedule of a write to its reply or error.
     pub longest_wait: Duration,
     pub took: Duration,
@@ -110,6 +113,9 @@ impl ProxyClient {
 }
 
 impl Writes {
+    /// A write that is answered later after its schedule has waited for more than a busy processor.
+    pub const PUNCTUAL: Duration = Duration::from_millis(250);
+
     /// # Errors
     /// When a write has failed, or none was acknowledged.
     pub fn ensure_none_failed(&self) -> Result<()> {
@@ -137,6 +143,7 @@ impl Writes {
             },
             failed: 0,
             reconnects: 0,
+            punctual: 0,
             longest_wait: Duration::ZERO,
             took: Duration::ZERO,
             errors: Vec::new(),
@@ -147,6 +154,7 @@ impl Writes {
         self.acknowledged.numbers.extend(other.acknowledged.numbers);
         self.failed += other.failed;
         self.reconnects += other.reconnects;
+        self.punctual += other.punctual;
         self.longest_wait = self.longest_wait.max(other.longest_wait);
         self.errors.extend(other.errors);
         self.errors.sort();
@@ -202,8 +210,9 @@ impl Writer {
                 due = ticks.tick() => due,
             };
             let written = self.write(number).await;
-            let writes = &mut self.writes;
-            writes.longest_wait = writes.longest_wait.max(due.elapsed());
+            let (writes, wait) = (&mut self.writes, due.elapsed());
+            writes.longest_wait = writes.longest_wait.max(wait);
+            writes.punctual += usize::from(written.is_ok() && wait <= Writes::PUNCTUAL);
             match written {
                 Ok(()) => writes.acknowledged.numbers.push(number),
                 Err(error) => {

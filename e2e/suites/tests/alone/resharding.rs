@@ -29,8 +29,12 @@ const RATE: WriteRate = WriteRate {
 /// Time for which the same load runs without a change. The limits are ratios to it, so that they do not
 /// depend on the machine.
 const BASELINE: Duration = Duration::from_secs(30);
-/// Rate during a change, in percent. The writes that are due in the last moment of a load are not sent.
+/// Rate of the punctual writes during a change, in percent.
 const RATE_PERCENT_MIN: u128 = 95;
+/// No write may wait longer than a second. On a machine that stalls also without a change, the limit is
+/// `WAIT_FACTOR_MAX` times the longest of those stalls.
+const WRITE_WAIT_MAX: Duration = Duration::from_secs(1);
+const WAIT_FACTOR_MAX: u32 = 100;
 /// Limit of one change. The fixture has room for the writes of this time.
 const CHANGED_WITHIN: Duration = Duration::from_mins(8);
 const SIZES: [(&str, i32); 2] = [("growth", 6), ("shrinking", 3)];
@@ -97,9 +101,15 @@ struct Bench {
     proxy: ProxyClient,
     stored: Vec<Keys>,
     case: &'static str,
-    /// Rate without a change.
-    baseline: Option<u128>,
+    /// The load without a change.
+    baseline: Option<Pace>,
     missed: Vec<String>,
+}
+
+#[derive(Clone, Copy)]
+struct Pace {
+    punctual_per_second: u128,
+    longest_wait: Duration,
 }
 
 impl Bench {
@@ -132,11 +142,22 @@ impl Bench {
         figure(&format!("{name}.lost"), lost.len(), "writes");
         self.note(writes.acknowledged.ensure_none_is(&lost));
         self.note(writes.ensure_none_failed());
-        let rate = writes.per_second();
-        let percent = 100 * rate / *self.baseline.get_or_insert(rate.max(1));
+        let pace = Pace {
+            punctual_per_second: writes.punctual as u128 * 1000 / writes.took.as_millis().max(1),
+            longest_wait: writes.longest_wait,
+        };
+        let baseline = *self.baseline.get_or_insert(pace);
+        let percent = 100 * pace.punctual_per_second / baseline.punctual_per_second.max(1);
         if percent < RATE_PERCENT_MIN {
             self.missed.push(format!(
-                "{name}: the rate was {percent} % of that without a change"
+                "{name}: the rate of punctual writes was {percent} % of that without a change"
+            ));
+        }
+        let wait_max = WRITE_WAIT_MAX.max(baseline.longest_wait * WAIT_FACTOR_MAX);
+        if pace.longest_wait > wait_max {
+            let wait = pace.longest_wait;
+            self.missed.push(format!(
+                "{name}: a write has waited {wait:.1?}, and the limit is {wait_max:.1?}"
             ));
         }
         let step = name.rsplit('.').next().unwrap_or(name).replace('-', " ");
@@ -145,8 +166,8 @@ impl Bench {
             &step,
             &[
                 ("duration", writes.took.as_secs().into(), "s"),
-                ("acknowledged writes", rate, "/s"),
-                ("share of the rate without a change", percent, "%"),
+                ("acknowledged writes", writes.per_second(), "/s"),
+                ("punctual writes, against no change", percent, "%"),
                 (
                     "longest wait of a write",
                     writes.longest_wait.as_millis(),
