@@ -87,10 +87,9 @@ impl Node {
                 // A name can contain dots: the longest match is the field.
                 .max_by_key(|(name, ..)| name.len())
                 .map(|(_, entry, rest)| entry.value.line_within(rest, entry.line)),
-            Content::List(entries) => index(field).and_then(|(index, rest)| {
-                let entry = entries.get(index)?;
-                Some(entry.line_within(rest, entry.line))
-            }),
+            Content::List(entries) => {
+                item(entries, field).map(|(entry, rest)| entry.line_within(rest, entry.line))
+            }
             Content::Scalar { .. } => None,
         };
         line.unwrap_or(own)
@@ -131,8 +130,8 @@ impl Node {
                 .iter()
                 .find_map(|(name, entry)| entry.value.at(rest_after(field, name)?)),
             Content::List(entries) => {
-                let (index, rest) = index(field)?;
-                entries.get(index)?.at(rest)
+                let (entry, rest) = item(entries, field)?;
+                entry.at(rest)
             }
             Content::Scalar { .. } => None,
         }
@@ -162,10 +161,14 @@ fn rest_after<'a>(field: &'a str, name: &str) -> Option<&'a str> {
     (rest.is_empty() || rest.starts_with(['.', '['])).then_some(rest)
 }
 
-/// Returns the index at the beginning of a path, and the rest.
-fn index(field: &str) -> Option<(usize, &str)> {
-    let (index, rest) = field.strip_prefix('[')?.split_once(']')?;
-    Some((index.parse().ok()?, rest))
+/// Returns the entry with which a path begins, as `[0]` or `[web]`, and the rest of the path.
+fn item<'a, 'f>(entries: &'a [Node], field: &'f str) -> Option<(&'a Node, &'f str)> {
+    let (key, rest) = field.strip_prefix('[')?.split_once(']')?;
+    let named = entries.iter().find(|entry| entry.text("name") == Some(key));
+    Some((
+        named.or_else(|| entries.get(key.parse::<usize>().ok()?))?,
+        rest,
+    ))
 }
 
 #[cfg(test)]

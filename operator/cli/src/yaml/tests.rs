@@ -35,6 +35,8 @@ fn a_field_has_its_line_and_a_missing_field_the_line_of_its_object() {
         ("spec.services[0].name", 3),
         ("spec.services[0].port", 3),
         ("spec.services[0].env[0].value", 5),
+        ("spec.services[web].env[0].value", 5),
+        ("spec.services[other].env", 2),
         ("spec.labels.a.b/c", 7),
         ("spec.edge", 1),
         ("metadata.name", 1),

@@ -102,6 +102,10 @@ fn each_kind_knows_where_it_has_the_setting_that_a_fix_names() {
             "spec.valkey",
         ),
         (
+            fields::<CacheTier>(&json!({"valkey": {}}), "Deployment/shop-proxy"),
+            "spec.proxy",
+        ),
+        (
             fields::<BrokerTier>(&json!({"rabbitmq": {}}), node),
             "spec.rabbitmq",
         ),

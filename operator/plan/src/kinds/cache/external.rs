@@ -112,12 +112,13 @@ pub(super) fn plan(
     let writes = Writes::new(objects, [], recorded, observed);
     let problem = certificate
         .problem
+        .map(|problem| tier.blamed(problem))
         .or_else(|| proxy::cause(proxy.as_ref()?, observed, now));
     let wake_at = problem.is_some().then(|| soon(now));
     let remark = conflicts::remark(&status.conflicts);
     let readiness = problem.map_or_else(
         || Readiness::available(format!("the binding follows Secret '{secret}'{remark}")),
-        |cause| tier.blamed(cause).into(),
+        Readiness::from,
     );
     Report {
         wake_at,

@@ -9,11 +9,11 @@ use k8s_openapi::api::{
     core::v1::{Pod, PodTemplateSpec},
     policy::v1::PodDisruptionBudget,
 };
-use orlop_crds::Reason;
+use orlop_crds::{Reason, RootCause};
 
 use super::build::label_selector_of;
 use crate::{
-    Observed,
+    Kind, ObjectName, Observed,
     diagnosis::{self, Cause},
     kube::{labels, metadata, pods},
     tier::Tier,
@@ -86,14 +86,15 @@ pub(super) fn cause(
     (role, wanted): (&str, i32),
     observed: &Observed,
     now: Timestamp,
-) -> Option<Cause> {
-    let deployment = observed.deployment(&tier.object_name(role));
+) -> Option<RootCause> {
+    let name = tier.object_name(role);
+    let deployment = observed.deployment(&name);
     if is_complete(deployment, wanted) {
         return None;
     }
     let pods: Vec<_> = pods(role, observed).collect();
     let cause = diagnosis::diagnose(deployment, &pods, observed, now);
-    Some(cause.map_or_else(
+    let cause = cause.map_or_else(
         || {
             Cause::new(
                 Reason::Progressing,
@@ -101,5 +102,6 @@ pub(super) fn cause(
             )
         },
         |cause| cause.reworded(|message| format!("the {role}: {message}")),
-    ))
+    );
+    Some(cause.at(&tier.component, &ObjectName::new(Kind::Deployment, &name)))
 }

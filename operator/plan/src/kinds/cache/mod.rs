@@ -123,7 +123,15 @@ impl Reconcile for CacheTier {
         rules::broken_rules(&self.clone().into(), rules)
     }
 
-    fn field(&self, setting: &str, _: &RootCause) -> Option<String> {
+    fn field(&self, setting: &str, cause: &RootCause) -> Option<String> {
+        let name = self.metadata.name.as_deref()?;
+        let blames = |role: &str| cause.object == format!("{}/{name}-{role}", Kind::Deployment);
+        if blames(proxy::ROLE) {
+            return remedy::within("spec.proxy", &["image", "replicas", "resources"], setting);
+        }
+        if blames(sentinels::ROLE) {
+            return remedy::within("spec.valkey", &["image"], setting);
+        }
         let settings = [
             &tier::SETTINGS[..],
             &["memory", "replicasPerShard", "shards"],

@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::{
 };
 use orlop_contract::{HEALTH_PORT, cache as contract, worker::Millis};
 use orlop_crds::{
-    BindingReference, CacheTier, Quantity,
+    BindingReference, CacheTier, Quantity, RootCause,
     cache_tier::{CacheMode, CacheProxy, Plaintext, TierClass},
     pod::{Amounts, PodOptions, Resources},
 };
@@ -21,7 +21,6 @@ use super::{
 };
 use crate::{
     CacheProxiesSource, Invalid, Object, Observed, Settings,
-    diagnosis::Cause,
     engine::validation::{bounded, image},
     kube::{labels, pod_status, pods, stable::fingerprint},
     tier::Tier,
@@ -302,7 +301,7 @@ pub(super) fn is_rolled_out(proxy: &Proxy, observed: &Observed) -> bool {
 }
 
 /// Why the proxy is not complete. `None` if it is.
-pub(super) fn cause(proxy: &Proxy, observed: &Observed, now: Timestamp) -> Option<Cause> {
+pub(super) fn cause(proxy: &Proxy, observed: &Observed, now: Timestamp) -> Option<RootCause> {
     helpers::cause(&proxy.tier, (ROLE, proxy.replicas), observed, now)
 }
 

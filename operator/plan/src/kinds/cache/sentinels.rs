@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{EmptyDirVolumeSource, Pod, Volume};
 use orlop_crds::{
-    Quantity,
+    Quantity, RootCause,
     pod::{Amounts, Resources},
 };
 use serde_json::json;
@@ -22,12 +22,11 @@ use super::{
 };
 use crate::{
     Object, Observed,
-    diagnosis::Cause,
     kube::{labels, pods, stable::fingerprint},
     tier::{self, DataNodes, Mounted, Tier},
 };
 
-const ROLE: &str = "sentinel";
+pub(super) const ROLE: &str = "sentinel";
 const PORT: (&str, u16) = ("sentinel", SENTINEL_PORT);
 /// Time between the replacements of two pods. The proxy finds the Sentinels by a DNS name, and CoreDNS
 /// keeps an answer for up to 30 s.
@@ -105,7 +104,11 @@ pub(super) fn pods(observed: &Observed) -> impl Iterator<Item = &Pod> {
 }
 
 /// Why the pods are not complete. `None` if they are, or if the cache has shards.
-pub(super) fn cause(cache: &ValidatedCache, observed: &Observed, now: Timestamp) -> Option<Cause> {
+pub(super) fn cause(
+    cache: &ValidatedCache,
+    observed: &Observed,
+    now: Timestamp,
+) -> Option<RootCause> {
     let wanted = cache.is_replicated().then_some((ROLE, SENTINELS.into()))?;
     helpers::cause(&cache.tier, wanted, observed, now)
 }

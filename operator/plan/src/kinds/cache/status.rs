@@ -191,10 +191,8 @@ impl View<'_> {
     /// What is left to do beside the complete cluster.
     fn unfinished(&self) -> Option<Readiness> {
         let pending = self.is_pending.then(|| {
-            Cause::new(
-                Reason::Progressing,
-                "the objects of the cache are being updated".to_owned(),
-            )
+            let detail = "the objects of the cache are being updated";
+            self.cache.tier.cause(Reason::Progressing, detail)
         });
         let Self {
             cache,
@@ -203,10 +201,11 @@ impl View<'_> {
             ..
         } = *self;
         let cause = (self.certificate.problem.clone())
+            .map(|problem| cache.tier.blamed(problem))
             .or_else(|| proxy::cause(cache.proxy.as_ref()?, observed, now))
             .or_else(|| sentinels::cause(cache, observed, now))
             .or(pending)?;
-        Some(self.cache.tier.blamed(cause).into())
+        Some(cause.into())
     }
 
     fn available(&self, recorded: Option<&CacheTierStatus>) -> Readiness {

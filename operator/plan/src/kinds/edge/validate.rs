@@ -17,16 +17,23 @@ const ROUTES_MAX: usize = 500;
 /// Largest number of routes with a rate limit. Each can use 1 MiB of the edge's memory.
 const RATE_LIMITS_MAX: usize = 64;
 
-pub(crate) fn validate(routed: &[Routed<'_>], edge: &Edge) -> Result<(), Invalid> {
+/// `field_of` returns the path of a component below `spec`, such as `services[web]`.
+pub(crate) fn validate(
+    routed: &[Routed<'_>],
+    edge: &Edge,
+    field_of: impl Fn(&str) -> String,
+) -> Result<(), Invalid> {
     for component in routed {
+        let field = field_of(component.name);
         for route in component.routes {
-            texts(&format!("{}.routes[{}]", component.name, route.name), route)?;
+            texts(&format!("{field}.routes[{}]", route.name), route)?;
         }
         let preview = component.preview.as_ref();
-        let path = preview.and_then(|it| it.path.as_deref());
-        plain("release.preview.path", path.into_iter())?;
+        let path = preview.and_then(|preview| preview.path.as_deref());
+        plain(&format!("{field}.release.preview.path"), path.into_iter())?;
         if let Some(PreviewHeader { name, value }) = preview.and_then(|it| it.header.as_ref()) {
-            plain("release.preview.header", [&**name, value].into_iter())?;
+            let field = format!("{field}.release.preview.header");
+            plain(&field, [&**name, value].into_iter())?;
         }
     }
     for EdgeTls { hosts, secret_name } in &edge.tls {
@@ -40,10 +47,18 @@ pub(crate) fn validate(routed: &[Routed<'_>], edge: &Edge) -> Result<(), Invalid
             return Err(Invalid::in_spec("edge.trustedProxies", &message));
         }
     }
+    // A limit for all routes together is reported at the component that has the most.
+    let too_many = |message: &str| {
+        let largest = routed.iter().max_by_key(|component| component.routes.len());
+        let field = field_of(largest.map_or("", |component| component.name));
+        Err(Invalid::in_spec(&format!("{field}.routes"), message))
+    };
     let all = routed.iter().flat_map(|it| it.routes);
     if all.filter(|it| it.rate_limit.is_some()).count() > RATE_LIMITS_MAX {
-        let message = format!("must have at most {RATE_LIMITS_MAX} with a `rateLimit`");
-        return Err(Invalid::in_spec("routes", &message));
+        let message = format!(
+            "must have at most {RATE_LIMITS_MAX} with a `rateLimit` in all components together"
+        );
+        return too_many(&message);
     }
     let servers = nginx::servers(routed, &edge.tls);
     let count: usize = servers.iter().map(nginx::Server::route_count).sum();
@@ -51,7 +66,7 @@ pub(crate) fn validate(routed: &[Routed<'_>], edge: &Edge) -> Result<(), Invalid
         let message = format!(
             "must be at most {ROUTES_MAX} for all hosts together, but are {count}; a route without `host` counts for each host, and a route with `cdn` counts six times, and one with `compress` once more"
         );
-        return Err(Invalid::in_spec("routes", &message));
+        return too_many(&message);
     }
     Ok(())
 }

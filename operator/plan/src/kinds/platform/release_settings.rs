@@ -11,9 +11,10 @@ use super::validate::ValidatedPlatform;
 use crate::{Invalid, Kind, Object, Observed};
 
 /// An API or a service.
+#[derive(Clone, Copy)]
 pub(super) struct Released<'a> {
     /// Name of its list in the spec.
-    list: &'static str,
+    pub(super) list: &'static str,
     pub(super) name: &'a String,
     pub(super) routes: &'a Vec<Route>,
     pub(super) template: &'a ServiceTemplate,
@@ -71,7 +72,7 @@ pub(super) fn refusal(platform: &ValidatedPlatform, observed: &Observed) -> Opti
     let Released { list, name, .. } = components(&platform.spec)
         .find(|it| it.routes.is_empty() && is_at_edge(it.template) && !was_accepted(it.name))?;
     Some(Invalid::new(
-        format!("spec.{list}[].release.preview"),
+        format!("spec.{list}[{name}].release.preview"),
         format!("must not have `header` or `path` in '{name}', which has no `routes` at the edge"),
     ))
 }

@@ -15,7 +15,7 @@ use orlop_crds::{
 };
 
 pub(crate) use self::job::ValidatedJob;
-use super::release_settings::{self, template_with_defaults};
+use super::release_settings::{self, Released, template_with_defaults};
 use crate::{
     Invalid, Kind, ObjectName, Settings,
     engine::{remedy, validation::object_name},
@@ -104,12 +104,19 @@ pub(crate) fn validate(
     let name = object_name(&object.metadata, NAME_CHARS_MAX)?;
     let spec = &object.spec;
     let components = components(spec);
-    unique(components.iter().map(|(name, _)| *name), "name")?;
+    let field = |component: &str, field: &str| format!("{}.{field}", field_of(spec, component));
+    let names = components
+        .iter()
+        .map(|(name, _)| (*name, (*name).to_owned()));
+    unique(names, |component| field(component, "name"))?;
     if components.iter().any(|(name, _)| *name == EDGE) {
-        return Err(Invalid::in_spec("name", "must not be 'edge'"));
+        return Err(Invalid::in_spec(&field(EDGE, "name"), "must not be 'edge'"));
     }
-    let addresses: Vec<_> = routed(spec).flat_map(|it| it.addresses()).collect();
-    unique(addresses.iter().map(String::as_str), "routes[].path")?;
+    let addresses = routed(spec).flat_map(|component| {
+        let addresses = component.addresses().into_iter();
+        addresses.map(move |address| (component.name, address))
+    });
+    unique(addresses, |component| field(component, "routes[].path"))?;
     cache_names(&name, spec)?;
     references(spec, &components)?;
     events(spec)?;
@@ -122,14 +129,15 @@ pub(crate) fn validate(
         .has_routes()
         .then(|| spec.edge.clone().unwrap_or_default());
     if let Some(edge) = &edge {
-        if settings.images.edge.is_empty() {
+        let routed: Vec<_> = routed(spec).collect();
+        let first = routed.iter().find(|component| !component.routes.is_empty());
+        if let Some(first) = first.filter(|_| settings.images.edge.is_empty()) {
             return Err(Invalid::in_spec(
-                "routes",
+                &field(first.name, "routes"),
                 "must be empty: this operator was installed without an image for the edge",
             ));
         }
-        let routed: Vec<_> = routed(spec).collect();
-        edge::validate(&routed, edge)?;
+        edge::validate(&routed, edge, |component| field_of(spec, component))?;
     }
     let application = Application {
         name,
@@ -147,25 +155,40 @@ pub(crate) fn validate(
     })
 }
 
+/// Name of each list of components, with their kind and their names. Used components come first.
+fn lists(spec: &AppPlatformSpec) -> [(&'static str, Kind, Vec<&str>); 7] {
+    macro_rules! list {
+        ($list:ident, $kind:ident) => {{
+            let names = spec.$list.iter().map(|component| component.name.as_str());
+            (stringify!($list), Kind::$kind, names.collect())
+        }};
+    }
+    [
+        list!(databases, DatabaseTier),
+        list!(caches, CacheTier),
+        list!(brokers, BrokerTier),
+        list!(apis, AppService),
+        list!(services, AppService),
+        list!(workers, WorkerPool),
+        list!(jobs, Job),
+    ]
+}
+
 fn components(spec: &AppPlatformSpec) -> Vec<(&str, Kind)> {
-    let databases = spec.databases.iter().map(|it| &it.name);
-    let caches = spec.caches.iter().map(|it| &it.name);
-    let brokers = spec.brokers.iter().map(|it| &it.name);
-    let apis = spec.apis.iter().map(|it| &it.name);
-    let services = spec.services.iter().map(|it| &it.name);
-    let workers = spec.workers.iter().map(|it| &it.name);
-    let jobs = spec.jobs.iter().map(|it| &it.name);
-    databases
-        .map(|name| (name.as_str(), Kind::DatabaseTier))
-        .chain(caches.map(|name| (name.as_str(), Kind::CacheTier)))
-        .chain(brokers.map(|name| (name.as_str(), Kind::BrokerTier)))
-        .chain(
-            apis.chain(services)
-                .map(|name| (name.as_str(), Kind::AppService)),
-        )
-        .chain(workers.map(|name| (name.as_str(), Kind::WorkerPool)))
-        .chain(jobs.map(|name| (name.as_str(), Kind::Job)))
+    let lists = lists(spec).into_iter();
+    lists
+        .flat_map(|(_, kind, names)| names.into_iter().map(move |name| (name, kind)))
         .collect()
+}
+
+/// Path of a component below `spec`, such as `services[web]`. Of two with one name, it is the second.
+fn field_of(spec: &AppPlatformSpec, component: &str) -> String {
+    let mut lists = lists(spec).into_iter();
+    let list = lists.rfind(|(_, _, names)| names.contains(&component));
+    format!(
+        "{}[{component}]",
+        list.map_or("services", |(list, ..)| list)
+    )
 }
 
 fn routed(spec: &AppPlatformSpec) -> impl Iterator<Item = Routed<'_>> {
@@ -189,7 +212,7 @@ fn cache_names(platform: &str, spec: &AppPlatformSpec) -> Result<(), Invalid> {
         let message = format!(
             "must be at most {chars_max} characters in an application of this name, but is '{name}'"
         );
-        Err(Invalid::in_spec("caches[].name", &message))
+        Err(Invalid::in_spec(&format!("caches[{name}].name"), &message))
     })
 }
 
@@ -307,10 +330,12 @@ fn broker_of<'a>(spec: &'a AppPlatformSpec, publish: &Publish) -> Option<&'a Bro
 /// Refuses the settings for pages and their files in other routes. An API must not be compressed by the edge,
 /// because nginx would make its `ETag` weak, and `If-Match` accepts no weak one.
 fn file_settings(spec: &AppPlatformSpec) -> Result<(), Invalid> {
-    let of_apis = spec.apis.iter().flat_map(|it| &it.routes);
-    let of_services = spec.services.iter().flat_map(|it| &it.routes);
-    let of_grpc = of_services.filter(|it| it.protocol() == RouteProtocol::Grpc);
-    for route in of_apis.chain(of_grpc) {
+    let routes = release_settings::components(spec)
+        .flat_map(|component| component.routes.iter().map(move |route| (component, route)));
+    for (Released { list, name, .. }, route) in routes {
+        if list != "apis" && route.protocol() != RouteProtocol::Grpc {
+            continue;
+        }
         let settings = [
             ("keepAssets", route.keep_assets.is_some()),
             ("compress", route.compress),
@@ -318,7 +343,7 @@ fn file_settings(spec: &AppPlatformSpec) -> Result<(), Invalid> {
         if let Some((field, _)) = settings.iter().find(|(_, is_set)| *is_set) {
             let message = "must not be set for an API or with the protocol GRPC";
             return Err(Invalid::in_spec(
-                &format!("routes[{}].{field}", route.name),
+                &format!("{list}[{name}].routes[{}].{field}", route.name),
                 message,
             ));
         }
@@ -326,17 +351,17 @@ fn file_settings(spec: &AppPlatformSpec) -> Result<(), Invalid> {
     Ok(())
 }
 
-fn unique<'a>(values: impl Iterator<Item = &'a str>, field: &str) -> Result<(), Invalid> {
-    let mut unique = BTreeSet::new();
-    for value in values {
-        if !unique.insert(value) {
-            return Err(Invalid::in_spec(
-                field,
-                &format!("must be unique, but '{value}' occurs twice"),
-            ));
-        }
-    }
-    Ok(())
+/// Refuses a value that occurs twice. Each value comes with its component, from which `field` makes a path.
+fn unique<'a>(
+    mut values: impl Iterator<Item = (&'a str, String)>,
+    field: impl Fn(&str) -> String,
+) -> Result<(), Invalid> {
+    let mut seen = BTreeSet::new();
+    let repeated = values.find(|(_, value)| !seen.insert(value.clone()));
+    repeated.map_or(Ok(()), |(component, value)| {
+        let message = format!("must be unique, but '{value}' occurs twice");
+        Err(Invalid::in_spec(&field(component), &message))
+    })
 }
 
 #[cfg(test)]
@@ -353,7 +378,10 @@ mod tests {
         .unwrap();
         assert!(cache_names(&"a".repeat(26), &spec).is_ok());
         let refused = cache_names(&"a".repeat(27), &spec).unwrap_err();
-        assert_eq!(refused.field, "spec.caches[].name");
+        assert_eq!(
+            refused.field,
+            format!("spec.caches[{}].name", "c".repeat(20))
+        );
         assert!(refused.message.starts_with("must be at most 19 characters"));
     }
 }
