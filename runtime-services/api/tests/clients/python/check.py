@@ -7,6 +7,9 @@ import sys
 import urllib.request
 
 API = os.environ["API"]
+# Largest share of all requests that `hooks.py` may leave out for one refusal. No generator can make a cursor.
+SHARES_MAX = {"invented-cursor": 0.10}
+SHARE_MAX = 0.02
 
 
 def authorization() -> list[str]:
@@ -22,4 +25,14 @@ def authorization() -> list[str]:
 program = os.path.join(os.path.dirname(sys.executable), "schemathesis")
 options = ["--checks", "all", "--seed", "1", "--max-examples", "50", "--generation-database", "none"]
 command = [program, "run", f"{API}/openapi.json", *options, *authorization()]
-sys.exit(subprocess.run(command, env={**os.environ, "SCHEMATHESIS_HOOKS": "hooks.py"}, check=False).returncode)
+status = subprocess.run(command, env={**os.environ, "SCHEMATHESIS_HOOKS": "hooks.py"}, check=False).returncode
+if status:
+    sys.exit(status)
+with open("counts.json", encoding="utf-8") as file:
+    counts = json.load(file)
+os.remove("counts.json")
+requests = counts.pop("requests")
+print(f"Of {requests} requests, these refusals were left out: {counts}", flush=True)
+frequent = [refusal for refusal, count in counts.items() if count > requests * SHARES_MAX.get(refusal, SHARE_MAX)]
+if frequent:
+    sys.exit(f"these refusals are too frequent to be left out: {frequent}")
