@@ -76,11 +76,12 @@ impl Store {
 
     fn use_bucket(&mut self, bucket: &Bucket) -> Result<()> {
         let endpoint = bucket.endpoint.as_ref().map(|it| format!("https://{it}"));
-        // No certificate fits the host name of a bucket with dots.
-        let is_plain = endpoint.is_none() && !bucket.name.contains('.');
         let settings = [
             ("TYPE", "s3"),
-            ("PROVIDER", if is_plain { "AWS" } else { "Other" }),
+            (
+                "PROVIDER",
+                provider(bucket.endpoint.as_deref(), &bucket.name),
+            ),
             ("ENDPOINT", endpoint.as_deref().unwrap_or_default()),
             ("REGION", &bucket.region),
             ("ACCESS_KEY_ID", &files::secret(S3_DIR, S3_KEY_ID)?),
@@ -248,4 +249,37 @@ pub(crate) fn decompress() -> Command {
     let mut command = Command::new("zstd");
     command.args(["--decompress", "--stdout", "--no-pass-through"]);
     command
+}
+
+/// rclone's name of the store with this `host[:port]`. It adapts its requests to each provider.
+fn provider(endpoint: Option<&str>, bucket: &str) -> &'static str {
+    match endpoint.and_then(|endpoint| endpoint.split(':').next()) {
+        // No certificate fits the host name of a bucket with dots.
+        None if !bucket.contains('.') => "AWS",
+        // Google changes a header that rclone would sign, and then refuses the signature (rclone#6670).
+        Some(host) if host.starts_with("storage.") && host.ends_with(".googleapis.com") => "GCS",
+        _ => "Other",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn amazon_and_google_get_their_own_provider() {
+        for (endpoint, bucket, expected) in [
+            (None, "backups", "AWS"),
+            (None, "backups.example", "Other"),
+            (Some("storage.googleapis.com"), "backups", "GCS"),
+            (
+                Some("storage.europe-west3.rep.googleapis.com:443"),
+                "backups",
+                "GCS",
+            ),
+            (Some("storage.example:9000"), "backups", "Other"),
+        ] {
+            assert_eq!(provider(endpoint, bucket), expected, "{endpoint:?}");
+        }
+    }
 }

@@ -39,7 +39,8 @@ pub(crate) fn deliver(
             let program = engine.map_or("skopeo", Engine::program);
             pushed.with_context(|| {
                 format!(
-                    "failed to push {}; a registry with credentials needs `{program} login {}`",
+                    "failed to push {}; a registry with credentials needs `{program} login {}`, and \
+                     Amazon ECR needs a repository of this name or a creation template",
                     image.reference(registry),
                     registry.split('/').next().unwrap_or(registry)
                 )
