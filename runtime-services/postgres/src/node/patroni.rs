@@ -2,7 +2,14 @@
 //! settings that all nodes share.
 
 use std::{
-    convert::Infallible, env, future::pending, net::SocketAddr, process::Stdio, time::Duration,
+    convert::Infallible,
+    env,
+    fs::{self, Permissions},
+    future::pending,
+    net::SocketAddr,
+    os::unix::fs::PermissionsExt as _,
+    process::Stdio,
+    time::Duration,
 };
 
 use anyhow::{Context as _, Result, ensure};
@@ -29,6 +36,12 @@ use super::{Node, kubernetes::Api, settings};
 use crate::{http, programs};
 
 const CONFIG_FILE: &str = "/tmp/patroni.yml";
+/// Runs `pg_basebackup` for Patroni. The primary gives up a silent standby after 10 s, so that commits do not
+/// wait for it. A copy holds up no commit, and Patroni would begin it again after each stall of its disk. The
+/// variable must not reach Patroni itself, from which the standby would inherit it.
+const COPY_FILE: &str = "/tmp/copy-primary";
+const COPY_SCRIPT: &str =
+    "#!/bin/sh\nPGOPTIONS='-c wal_sender_timeout=5min' exec pg_basebackup \"$@\"\n";
 /// User of Patroni's own HTTP interface.
 const API_USER: &str = "orlop";
 /// Time for which Patroni may hang before the container is restarted. Its lock lasts 20 s.
@@ -83,6 +96,7 @@ pub(super) fn command(config: &NodeConfig, cluster: &Patroni) -> Result<Command>
                 "replication": replication,
                 "rewind": replication,
             },
+            "bin_name": {"pg_basebackup": COPY_FILE},
             "basebackup": [{"checkpoint": "fast"}],
             "use_pg_rewind": true,
             "remove_data_directory_on_rewind_failure": true,
@@ -93,6 +107,9 @@ pub(super) fn command(config: &NodeConfig, cluster: &Patroni) -> Result<Command>
         "watchdog": {"mode": "off"},
     });
     files::write(CONFIG_FILE, &settings.to_string())?;
+    files::write(COPY_FILE, COPY_SCRIPT)?;
+    fs::set_permissions(COPY_FILE, Permissions::from_mode(0o700))
+        .with_context(|| format!("failed to make {COPY_FILE} executable"))?;
     let mut command = programs::command("patroni");
     // The image has no compiled Python, and cannot be written.
     command.env("PYTHONPYCACHEPREFIX", "/tmp/python");

@@ -162,6 +162,8 @@ fn has_leader_ended(pass: Pass<'_>, state: &State) -> bool {
 ///   `retry_timeout`.
 /// - `quorum`: a commit waits for any one standby, and only a standby that has all confirmed commits
 ///   can take over. Without a running standby, the primary continues alone.
+/// - `maximum_lag_on_failover`: no limit, because the quorum protects the commits. The lag also counts log
+///   that nobody has committed. With the default of 1 MiB, no standby would take over during an import.
 /// - `failsafe_mode`: a primary that reaches all standbys stays while the API server is down.
 /// - `primary_start_timeout`: after a crash a standby takes over, which is faster than a recovery.
 fn shared_settings(pass: Pass<'_>) -> Value {
@@ -183,6 +185,7 @@ fn shared_settings(pass: Pass<'_>) -> Value {
         "loop_wait": 2,
         "retry_timeout": 9,
         "synchronous_mode": "quorum",
+        "maximum_lag_on_failover": i64::MAX,
         "failsafe_mode": true,
         "primary_start_timeout": 0,
         "ignore_slots": [{"type": "logical"}],
