@@ -218,7 +218,7 @@ impl Reason {
             }
             Self::ShardLost => "the data of a cache shard is not available",
             Self::Unreachable => {
-                "the operator cannot reach a data service that runs, or the target of a check"
+                "a data service that runs, the machine of one of its pods, or the target of a check does not answer"
             }
             Self::CrashLooping => "the container exits again and again",
             Self::ProbeFailing => "the container runs, but its probe fails",

@@ -1,5 +1,5 @@
 //! Causes that only Kubernetes events contain: failed probes, containers that were stopped because
-//! of them, and refused pods of StatefulSets and Jobs.
+//! of them, volumes that cannot be mounted, and refused pods of StatefulSets and Jobs.
 
 use std::time::Duration;
 
@@ -8,10 +8,10 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
     batch::v1::Job,
-    core::v1::{ContainerState, Event, Pod},
+    core::v1::{ContainerState, Event, Pod, PodCondition},
 };
 use kube::{Api, Client, api::ListParams};
-use orlop_plan::{Object, ProbeFailure, ProbeKill, Refusal, labels};
+use orlop_plan::{Object, PodEvent, ProbeKill, Refusal, labels};
 
 use crate::{client::within, error_chain::ErrorChain};
 
@@ -24,36 +24,71 @@ const EVENTS_MAX: u32 = 50;
 /// Events only improve a message, so a pass does not wait long for them.
 const DEADLINE: Duration = Duration::from_secs(2);
 
-/// Age difference up to which two failed probes count as simultaneous.
+/// Reasons of the events about failed probes, and about volumes.
+const UNHEALTHY: [&str; 1] = ["Unhealthy"];
+const UNMOUNTED: [&str; 2] = ["FailedAttachVolume", "FailedMount"];
+
+/// Age difference up to which two failures count as simultaneous.
 const SIMULTANEOUS: SignedDuration = SignedDuration::from_mins(5);
 /// Age at which a refusal no longer describes the present. The controllers of Kubernetes retry
 /// after at most 1000 s.
 const REFUSAL_AGE_MAX: SignedDuration = SignedDuration::from_mins(20);
+
+/// Time on its node after which a pod should have its volumes. Before it, failures are usual: a disk of a
+/// cloud takes that long to leave the previous machine.
+const MOUNTED_WITHIN: SignedDuration = SignedDuration::from_mins(1);
 
 /// Failed probes of pods that have started and are not ready, and stops because of them.
 pub(crate) async fn probe_events(
     client: &Client,
     namespace: &str,
     pods: &[Pod],
-) -> (Vec<ProbeFailure>, Vec<ProbeKill>) {
+) -> (Vec<PodEvent>, Vec<ProbeKill>) {
     let unready = pods.iter().filter(|pod| has_started_unready(pod));
-    let names = unready.filter_map(|pod| pod.metadata.name.as_deref());
-    let lists = names.take(OBJECTS_MAX).map(|pod| async move {
-        let selector = format!("involvedObject.kind=Pod,involvedObject.name={pod}");
-        (pod, events(client, namespace, &selector).await)
-    });
     let (mut failures, mut kills) = (Vec::new(), Vec::new());
-    for (pod, events) in join_all(lists).await {
+    for (pod, events) in pod_events(client, namespace, unready).await {
         kills.extend(last_kill(&events).map(|at| ProbeKill {
             pod: pod.to_owned(),
             at,
         }));
-        failures.extend(last_failure(events).map(|message| ProbeFailure {
+        failures.extend(last_failure(events, &UNHEALTHY).map(|message| PodEvent {
             pod: pod.to_owned(),
             message,
         }));
     }
     (failures, kills)
+}
+
+/// Failures to attach or to mount the volumes of pods that wait for them.
+pub(crate) async fn mount_failures(
+    client: &Client,
+    namespace: &str,
+    pods: &[Pod],
+) -> Vec<PodEvent> {
+    let now = Timestamp::now();
+    let waiting = pods.iter().filter(|pod| lacks_sandbox(pod, now));
+    let failure = |(pod, events): (&str, _)| {
+        Some(PodEvent {
+            pod: pod.to_owned(),
+            message: last_failure(events, &UNMOUNTED)?,
+        })
+    };
+    let events = pod_events(client, namespace, waiting).await;
+    events.into_iter().filter_map(failure).collect()
+}
+
+/// Name and events of the first pods.
+async fn pod_events<'a>(
+    client: &Client,
+    namespace: &str,
+    pods: impl Iterator<Item = &'a Pod>,
+) -> Vec<(&'a str, Vec<Event>)> {
+    let names = pods.filter_map(|pod| pod.metadata.name.as_deref());
+    let lists = names.take(OBJECTS_MAX).map(|pod| async move {
+        let selector = format!("involvedObject.kind=Pod,involvedObject.name={pod}");
+        (pod, events(client, namespace, &selector).await)
+    });
+    join_all(lists).await
 }
 
 /// Refused pods of StatefulSets and Jobs that lack pods.
@@ -113,11 +148,29 @@ fn has_started_unready(pod: &Pod) -> bool {
         })
 }
 
-/// The first message in alphabetical order among the newest failed probes. If two probes of a
+/// Whether the pod has been on its node for long, and still has no sandbox. The kubelet creates that only
+/// after it has mounted all volumes, so a slow image does not count.
+fn lacks_sandbox(pod: &Pod, now: Timestamp) -> bool {
+    let conditions = pod.status.iter().flat_map(|status| &status.conditions);
+    let is_late = |condition: &PodCondition| {
+        let since = condition.last_transition_time.as_ref();
+        condition.type_ == "PodReadyToStartContainers"
+            && condition.status == "False"
+            && since.is_some_and(|since| now.duration_since(since.0) >= MOUNTED_WITHIN)
+    };
+    let phase = pod
+        .status
+        .as_ref()
+        .and_then(|status| status.phase.as_deref());
+    phase == Some("Pending") && conditions.flatten().any(is_late)
+}
+
+/// The first message in alphabetical order among the newest events with these reasons. If two probes of a
 /// container fail in turn, the newest message would change all the time.
-fn last_failure(events: Vec<Event>) -> Option<String> {
+fn last_failure(events: Vec<Event>, reasons: &[&str]) -> Option<String> {
     let failures = events.into_iter();
-    let failures = failures.filter(|event| event.reason.as_deref() == Some("Unhealthy"));
+    let failures =
+        failures.filter(|event| reasons.contains(&event.reason.as_deref().unwrap_or_default()));
     let failures: Vec<_> = failures.collect();
     let newest = failures.iter().filter_map(last_seen).max()?;
     let is_recent = |event: &Event| {
@@ -223,7 +276,7 @@ mod tests {
         let later = unhealthy("2026-01-01T00:01:10Z", "Readiness probe failed");
         for events in [vec![readiness, liveness.clone()], vec![liveness, later]] {
             assert_eq!(
-                last_failure(events).as_deref(),
+                last_failure(events, &UNHEALTHY).as_deref(),
                 Some("Liveness probe failed")
             );
         }
@@ -234,10 +287,10 @@ mod tests {
         let old = unhealthy("2026-01-01T00:00:00Z", "Liveness probe failed");
         let new = unhealthy("2026-01-01T00:30:00Z", "Readiness probe failed");
         assert_eq!(
-            last_failure(vec![old, new]).as_deref(),
+            last_failure(vec![old, new], &UNHEALTHY).as_deref(),
             Some("Readiness probe failed")
         );
-        assert_eq!(last_failure(Vec::new()), None);
+        assert_eq!(last_failure(Vec::new(), &UNHEALTHY), None);
     }
 
     #[test]
@@ -253,7 +306,7 @@ mod tests {
         ];
         assert_eq!(last_kill(&events), last_seen(&events[0]));
         assert_eq!(last_kill(&events[1..]), None);
-        let failure = last_failure(events.to_vec());
+        let failure = last_failure(events.to_vec(), &UNHEALTHY);
         assert_eq!(failure.as_deref(), Some("Liveness probe failed"));
     }
 
@@ -273,6 +326,28 @@ mod tests {
         assert!(has_started_unready(&pod(false, waiting.clone(), ended)));
         assert!(!has_started_unready(&pod(false, waiting, json!({}))));
         assert!(!has_started_unready(&pod(true, running, json!({}))));
+    }
+
+    #[test]
+    fn events_about_volumes_are_read_for_pods_that_have_lacked_a_sandbox_for_a_minute() {
+        for (phase, status, since, expected) in [
+            ("Pending", "False", "00:59:00", true),
+            ("Pending", "False", "00:59:01", false),
+            ("Pending", "True", "00:00:00", false),
+            ("Succeeded", "False", "00:00:00", false),
+        ] {
+            let condition = json!({
+                "type": "PodReadyToStartContainers", "status": status,
+                "lastTransitionTime": format!("2026-01-01T{since}Z"),
+            });
+            let pod = json!({"status": {"phase": phase, "conditions": [condition]}});
+            let (pod, now) = (serde_json::from_value(pod), "2026-01-01T01:00:00Z".parse());
+            assert_eq!(
+                lacks_sandbox(&pod.unwrap(), now.unwrap()),
+                expected,
+                "{phase} {status} {since}"
+            );
+        }
     }
 
     fn refusal(events: &[Event]) -> Option<String> {

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use anyhow::Context as _;
-use futures::{StreamExt as _, TryStreamExt as _, future::join, stream};
+use futures::{StreamExt as _, TryStreamExt as _, future::join3, stream};
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Secret};
 use kube::{Client, api::ListParams};
 use orlop_crds::Restore;
@@ -16,7 +16,7 @@ use crate::{
     certificate,
     client::{CallError, call},
     controller::Context,
-    events::{probe_events, refusals},
+    events::{mount_failures, probe_events, refusals},
     informers::{Informers, Watched},
     key::{ObjectKey, Reader},
     kinds::Primary,
@@ -90,9 +90,11 @@ pub(crate) async fn observe<K: Primary>(
     }
     (
         (observed.probe_failures, observed.probe_kills),
+        observed.mount_failures,
         observed.refusals,
-    ) = join(
+    ) = join3(
         probe_events(client, namespace, &observed.pods),
+        mount_failures(client, namespace, &observed.pods),
         refusals(client, namespace, &observed.children, &observed.pods),
     )
     .await;

@@ -86,6 +86,8 @@ impl Cause {
 
 /// Longest quoted message of the cluster.
 const QUOTED_CHARS_MAX: usize = 400;
+/// Words of a kubelet that has not read a Secret or ConfigMap yet. It tries again.
+const KUBELET_IS_BEHIND: &str = "cache: timed out";
 
 /// The most severe cause that a Deployment, its pods and the events of their controllers show.
 /// While the pods are only starting, it is `None` or has the reason `Starting`.
@@ -156,7 +158,36 @@ fn diagnose_pod(
             .or_else(|| crash_loop(status, now))?;
         Some(cause.reworded(|message| format!("container '{}': {message}", status.name)))
     });
-    unschedulable(pod).or_else(|| main.chain(further).min())
+    unschedulable(pod).or_else(|| main.chain(further).chain(unmounted(pod, observed)).min())
+}
+
+/// Words in the scheduler's messages for claims that are unbound, missing, or bound in another zone. They
+/// differ between the versions of Kubernetes.
+const VOLUME_REFUSALS: [&str; 6] = [
+    "PersistentVolume",
+    "persistentvolumeclaim",
+    "persistent volume",
+    "non-existent pv",
+    "volume node affinity",
+    "available volume zone",
+];
+
+fn unmounted(pod: &Pod, observed: &Observed) -> Option<Cause> {
+    let failures = observed.mount_failures.iter();
+    let mut failures = failures.filter(|failure| !failure.message.contains(KUBELET_IS_BEHIND));
+    let failure = failures.find(|failure| Some(&failure.pod) == pod.metadata.name.as_ref())?;
+    let message = format!("a volume cannot be mounted: {}", quoted(&failure.message));
+    // The kubelet says `MountVolume.SetUp failed for volume "keys" : secret "tokens" not found`.
+    let missing = [": secret \"", ": configmap \""]
+        .into_iter()
+        .find_map(|start| {
+            let (_, rest) = failure.message.split_once(start)?;
+            rest.strip_suffix("\" not found")
+        });
+    Some(match missing {
+        Some(name) => Cause::config_missing(name, message),
+        None => Cause::new(Reason::VolumePending, message),
+    })
 }
 
 fn unschedulable(pod: &Pod) -> Option<Cause> {
@@ -165,12 +196,7 @@ fn unschedulable(pod: &Pod) -> Option<Cause> {
         // The rest says that preemption does not help either.
         let detail = message.split(" preemption:").next().unwrap_or(message);
         let detail = quoted(detail.trim_end_matches('.'));
-        // The scheduler's messages for claims that are unbound, missing or bound in another zone.
-        if detail.contains("PersistentVolumeClaim")
-            || detail.contains("persistentvolumeclaim")
-            || detail.contains("persistent volume")
-            || detail.contains("volume node affinity")
-        {
+        if VOLUME_REFUSALS.iter().any(|words| detail.contains(words)) {
             return Cause::new(
                 Reason::VolumePending,
                 format!("no node has the volume: {detail}"),
@@ -203,8 +229,7 @@ fn diagnose_waiting(status: &ContainerStatus) -> Option<Cause> {
                 status.image
             ),
         ),
-        // The kubelet has not read the Secret or ConfigMap yet. It tries again.
-        "CreateContainerConfigError" if message.contains("cache: timed out") => None,
+        "CreateContainerConfigError" if message.contains(KUBELET_IS_BEHIND) => None,
         "CreateContainerConfigError" => {
             // The kubelet says `secret "tokens" not found`, or `couldn't find key web in Secret shop/tokens`.
             let name = message

@@ -35,9 +35,9 @@ mod tier;
 pub use self::{
     engine::{
         Adoption, BrokenRule, Certificate, Cluster, ConditionUpdate, Entropy, Extent, Failure,
-        Invalid, Needs, Neighbour, Network, Nodes, Notice, NoticeLevel, Observed, Plan,
-        ProbeFailure, ProbeKill, Readiness, Reconcile, Reconciler, Refusal, Report, Surroundings,
-        Write, Writes, adds_owner_reference, admitted_changes, application_of,
+        Invalid, Needs, Neighbour, Network, Nodes, Notice, NoticeLevel, Observed, Plan, PodEvent,
+        ProbeKill, Readiness, Reconcile, Reconciler, Refusal, Report, Surroundings, Write, Writes,
+        adds_owner_reference, admitted_changes, application_of,
     },
     isolation::resolve as resolve_flows,
     kinds::{

@@ -1,7 +1,7 @@
 use serde_json::{Value, json};
 
 use super::{probes::without_addresses, *};
-use crate::{Kind, ObjectName, ProbeFailure, ProbeKill, Refusal};
+use crate::{Kind, ObjectName, PodEvent, ProbeKill, Refusal};
 
 fn now() -> Timestamp {
     "2026-11-22T12:00:00Z".parse().unwrap()
@@ -103,6 +103,9 @@ fn a_pending_volume_is_not_reported_as_a_missing_node() {
         "0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.",
         "0/3 nodes are available: 3 node(s) didn't find available persistent volumes to bind.",
         "0/3 nodes are available: 3 node(s) had volume node affinity conflict.",
+        "0/3 nodes are available: 2 node(s) didn't match PersistentVolume's node affinity.",
+        "0/3 nodes are available: 3 node(s) had no available volume zone.",
+        "0/3 nodes are available: 3 node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s).",
         "persistentvolumeclaim \"data-web-0\" not found",
     ] {
         let reason = diagnosed(&waiting(message), &Observed::default());
@@ -111,10 +114,32 @@ fn a_pending_volume_is_not_reported_as_a_missing_node() {
 }
 
 #[test]
+fn a_volume_that_cannot_be_attached_is_the_cause_of_its_pod_only() {
+    let creating = json!({"waiting": {"reason": "ContainerCreating"}});
+    let pod = pod(&container(&creating, &json!({}), 0));
+    let attached = "Multi-Attach error for volume \"pvc-1\"";
+    let missing = "MountVolume.SetUp failed for volume \"keys\" : secret \"tokens\" not found";
+    for (name, message, reason) in [
+        ("web-1", attached, Some(Reason::VolumePending)),
+        ("web-1", missing, Some(Reason::ConfigMissing)),
+        ("web-2", attached, None),
+    ] {
+        let observed = Observed {
+            mount_failures: vec![PodEvent {
+                pod: name.to_owned(),
+                message: message.to_owned(),
+            }],
+            ..Observed::default()
+        };
+        assert_eq!(diagnosed(&pod, &observed), reason);
+    }
+}
+
+#[test]
 fn a_failed_probe_is_the_cause_if_the_container_runs() {
     let message = "Readiness probe failed: Get \"http://192.0.2.7:3000/ready\": refused";
     let observed = Observed {
-        probe_failures: vec![ProbeFailure {
+        probe_failures: vec![PodEvent {
             pod: "web-1".into(),
             message: message.into(),
         }],
@@ -273,7 +298,7 @@ fn the_fix_of_a_failed_attempt_is_not_to_wait() {
 #[test]
 fn the_exit_of_a_container_outweighs_its_failed_probe() {
     let observed = Observed {
-        probe_failures: vec![ProbeFailure {
+        probe_failures: vec![PodEvent {
             pod: "web-1".into(),
             message: "refused".into(),
         }],
@@ -346,7 +371,7 @@ fn a_quota_that_requires_a_limit_names_its_field() {
 
 fn with_failed_probe(message: &str, killed_at: Option<&str>) -> Observed {
     Observed {
-        probe_failures: vec![ProbeFailure {
+        probe_failures: vec![PodEvent {
             pod: "web-1".into(),
             message: message.into(),
         }],

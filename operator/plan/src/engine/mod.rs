@@ -24,7 +24,7 @@ pub use cluster::{Cluster, Extent, Network, Nodes};
 pub use condition::ConditionUpdate;
 pub use diff::Writes;
 pub use entropy::Entropy;
-pub use observed::{Certificate, Needs, Observed, ProbeFailure, ProbeKill, Refusal};
+pub use observed::{Certificate, Needs, Observed, PodEvent, ProbeKill, Refusal};
 pub use plan::{Failure, Notice, NoticeLevel, Plan, Write};
 pub use reconcile::{Reconcile, Reconciler};
 pub use report::{Readiness, Report};

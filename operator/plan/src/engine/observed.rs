@@ -33,9 +33,11 @@ pub struct Observed {
     /// EndpointSlices of the Services among the children.
     pub endpoint_slices: Vec<EndpointSlice>,
     /// Newest failed probe of each pod that runs but is not ready.
-    pub probe_failures: Vec<ProbeFailure>,
+    pub probe_failures: Vec<PodEvent>,
     /// Newest stop of a container because of its probe, for each of these pods.
     pub probe_kills: Vec<ProbeKill>,
+    /// Newest failure to attach or mount a volume, for each pod that has waited for a minute on its node.
+    pub mount_failures: Vec<PodEvent>,
     /// Why the pods of StatefulSets and Jobs could not be created at the last attempt.
     pub refusals: Vec<Refusal>,
     /// All ResourceQuotas of the namespace.
@@ -96,11 +98,11 @@ pub struct Certificate {
     pub key: Password,
 }
 
-/// The newest `Unhealthy` event of a pod.
+/// The newest event of one sort about a pod.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ProbeFailure {
+pub struct PodEvent {
     pub pod: String,
-    /// The kubelet's message: `Readiness probe failed: HTTP probe failed with statuscode: 500`.
+    /// For example `Readiness probe failed: HTTP probe failed with statuscode: 500`.
     pub message: String,
 }
 
@@ -173,6 +175,7 @@ impl Observed {
         Self {
             probe_failures: self.probe_failures.clone(),
             probe_kills: self.probe_kills.clone(),
+            mount_failures: self.mount_failures.clone(),
             refusals: refusals.cloned().collect(),
             ..Self::default()
         }

@@ -2,6 +2,7 @@
 
 pub(crate) mod credentials;
 pub(crate) mod external;
+pub(crate) mod lost_machine;
 pub(crate) mod nodes;
 mod rendering;
 pub(crate) mod restarts;

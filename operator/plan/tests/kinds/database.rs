@@ -1,7 +1,7 @@
 //! DatabaseTier: its objects and its status.
 
 use orlop_crds::{DatabaseTier, Reason};
-use orlop_plan::{Entropy, Kind, ObjectName, ProbeFailure};
+use orlop_plan::{Entropy, Kind, ObjectName, PodEvent};
 use serde_json::{Value, json};
 
 use crate::tier::{self, Tier};
@@ -137,7 +137,7 @@ fn a_server_that_replays_its_log_is_starting() {
         ("127.0.0.1:5432 - rejecting connections", Reason::Starting),
         ("127.0.0.1:5432 - no response", Reason::ProbeFailing),
     ] {
-        simulation.observed.probe_failures = vec![ProbeFailure {
+        simulation.observed.probe_failures = vec![PodEvent {
             pod: "hold-0".to_owned(),
             message: format!("Readiness probe failed: {answer}"),
         }];

@@ -92,7 +92,7 @@ async fn a_primary_in_a_cut_zone_confirms_nothing_beside_its_successor() -> Resu
 }
 
 /// Moves the primary to a zone that can be cut, and returns the number of that zone.
-async fn zone_of_primary(database: &Database, ledger: &Ledger) -> Result<u8> {
+pub(super) async fn zone_of_primary(database: &Database, ledger: &Ledger) -> Result<u8> {
     for _ in 0..2 {
         database.has_nodes(3).await?;
         database.has_quorum(2).await?;

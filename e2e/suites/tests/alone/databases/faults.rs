@@ -17,7 +17,7 @@ use super::{
 };
 
 /// Adds about 10 MB to a table, and as much to the log.
-const FILL: &str = "create table if not exists filler (text text); \
+pub(super) const FILL: &str = "create table if not exists filler (text text); \
     insert into filler select repeat(md5(random()::text), 30) from generate_series(1, 10000)";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -5,6 +5,7 @@ mod changes;
 mod disasters;
 mod failovers;
 mod faults;
+mod machines;
 mod reads;
 pub(crate) mod restores;
 

@@ -107,6 +107,7 @@ impl Reconcile for BrokerTier {
             Engine::RabbitMq(queues) => rabbitmq::plan(pass, queues),
             Engine::Kafka(kafka) => kafka::plan(pass, kafka),
         };
+        tier::lost_machine::explain(&mut report, &broker.tier, observed, now);
         report.status.flows = flows::of(broker, observed);
         report
     }

@@ -147,7 +147,11 @@ impl Reconcile for CacheTier {
         now: Timestamp,
     ) -> Report<CacheTierStatus> {
         let mut report = match cache {
-            Hosting::Own(cache) => plan(&zones::fitted(cache, observed), recorded, observed, now),
+            Hosting::Own(cache) => {
+                let mut report = plan(&zones::fitted(cache, observed), recorded, observed, now);
+                tier::lost_machine::explain(&mut report, &cache.tier, observed, now);
+                report
+            }
             Hosting::External(cache) => external::plan(cache, recorded, observed, now),
         };
         report.status.flows = flows::of(cache, observed);

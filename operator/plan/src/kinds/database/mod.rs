@@ -101,7 +101,7 @@ impl Reconcile for DatabaseTier {
         now: Timestamp,
     ) -> Report<DatabaseTierStatus> {
         let tier = &database.tier;
-        match &database.engine {
+        let mut report = match &database.engine {
             Engine::MongoDb(mongodb) => mongodb::plan(mongodb, observed, now),
             Engine::Postgres(postgres) => postgres::plan(Pass::new(tier, postgres, observed), now),
             Engine::External {
@@ -111,6 +111,8 @@ impl Reconcile for DatabaseTier {
             Engine::External { secret_name, .. } => {
                 postgres::external::plan(tier, secret_name, recorded, observed)
             }
-        }
+        };
+        tier::lost_machine::explain(&mut report, tier, observed, now);
+        report
     }
 }

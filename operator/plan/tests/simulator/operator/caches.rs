@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use orlop_plan::{Kind, ObjectName, Observed, Owner, ProbeFailure, owners};
+use orlop_plan::{Kind, ObjectName, Observed, Owner, PodEvent, owners};
 
 use super::wake_ups;
 use crate::{
@@ -126,7 +126,7 @@ impl Caches {
         let children = children.filter_map(|stored| stored.body.object().cloned());
         let probe_failures = of_owner(Resource::Pod)
             .filter(|pod| image_of(&pod.body).map(Image::of) == Some(Image::NeverReady))
-            .map(|pod| ProbeFailure {
+            .map(|pod| PodEvent {
                 pod: pod.body.name().to_owned(),
                 message: "Readiness probe failed: HTTP probe failed with statuscode: 503"
                     .to_owned(),
