@@ -19,8 +19,7 @@ use super::{
     zones,
 };
 use crate::{
-    Observed, Readiness,
-    diagnosis::{self, Cause},
+    Observed, Readiness, diagnosis,
     kube::pod_status,
     protocols::valkey::shape::{Formation, Size},
 };
@@ -108,14 +107,16 @@ impl View<'_> {
             );
         }
         let pods = self.node_pods();
-        let of_pods = diagnosis::diagnose(None, &pods, self.observed, self.now).or_else(|| {
-            let of_sentinels = sentinels::cause(self.cache, self.observed, self.now);
-            let is_theirs =
-                step.is_some_and(|it| it.cause == Some(super::CacheCause::SentinelsMissing));
-            of_sentinels.filter(|it| is_theirs && it.reason != Reason::Progressing)
-        });
+        let of_nodes = diagnosis::diagnose(None, &pods, self.observed, self.now);
+        let of_pods = of_nodes
+            .map(|cause| self.cache.tier.blamed(cause))
+            .or_else(|| {
+                let of_sentinels = sentinels::cause(self.cache, self.observed, self.now);
+                let is_theirs =
+                    step.is_some_and(|it| it.cause == Some(super::CacheCause::SentinelsMissing));
+                of_sentinels.filter(|it| is_theirs && it.reason != Reason::Progressing)
+            });
         if let Some(cause) = of_pods {
-            let cause = self.cache.tier.blamed(cause);
             return Some(self.cache.volumes.explain(cause, self.observed).into());
         }
         if let Some((step, cause)) = step.and_then(|step| Some((step, step.cause.as_ref()?))) {
