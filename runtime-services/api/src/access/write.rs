@@ -131,13 +131,16 @@ impl Access<'_> {
     }
 
     /// Checks that the caller still has the role and the claims of the token, if `entity` is the type
-    /// of the users.
+    /// of the users or of their parts.
     ///
     /// A token is valid for minutes, but a change of a user lasts. Without this check, a dismissed
     /// administrator could use the last token to become one again. Tokens of other issuers have no
     /// session here, and nothing to be compared with.
     pub(crate) fn present_rights(self, entity: EntityId) -> Option<Check> {
-        let users = self.policy.users.filter(|users| *users == entity)?;
+        let users = self
+            .policy
+            .users
+            .filter(|users| *users == self.model.whole(entity))?;
         let identity = self.caller.identity()?;
         let login = Login {
             users,

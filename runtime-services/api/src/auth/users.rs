@@ -5,7 +5,7 @@ use std::{io, sync::Arc, time::Duration};
 use anyhow::{Context as _, anyhow};
 use orlop_contract::{
     api::{self, ADMINISTRATOR_ROLE, EMAIL_FIELD, ROLE_FIELD},
-    types::EntityId,
+    types::{Action, EntityId, Rule},
 };
 use serde_json::{Value as Json, json};
 use tracing::Instrument as _;
@@ -117,12 +117,26 @@ impl Users {
             return Err(Problem::forbidden("passwords"));
         }
         check_password(new)?;
-        let rows = self
-            .policy
-            .of(caller)
-            .rows(self.entity)?
-            .and(Predicate::id(user));
-        self.find(rows).await?.ok_or_else(Problem::not_found)?;
+        let access = self.policy.of(caller);
+        let rows = access.rows(self.entity)?.and(Predicate::id(user));
+        self.find(rows.clone())
+            .await?
+            .ok_or_else(Problem::not_found)?;
+        // A rule that limits whom administrators change would be void if they could log in as the others.
+        let is_for_administrators = |rule: &Rule| {
+            rule.actions.contains(&Action::Update)
+                && rule.roles.iter().any(|role| role == ADMINISTRATOR_ROLE)
+        };
+        if access
+            .model
+            .rules(self.entity)
+            .iter()
+            .any(is_for_administrators)
+        {
+            let changeable = rows.and(access.allowed(self.entity, Action::Update)?);
+            let found = self.find(changeable).await?;
+            found.ok_or_else(|| Problem::forbidden("passwords"))?;
+        }
         self.set_password(caller, user, new, None).await
     }
 

@@ -1,6 +1,7 @@
 //! The last access token of a user who has lost rights changes no user and no password.
 
 use futures::future::join;
+use orlop_contract::api::ApiConfig;
 use serde_json::{Value, json};
 
 use crate::{
@@ -14,17 +15,34 @@ const PASSWORD: &str = "a long password";
 /// An API whose owner has appointed a second administrator.
 struct Office {
     postgres: Postgres,
-    _server: TestServer,
+    server: TestServer,
     owner: User,
     owner_id: String,
     leaver: User,
     leaver_id: String,
 }
 
+/// The usual types, and `Grant` as a part of each user. `change` gets the rules of the users.
+fn settings(change: fn(&mut Vec<Value>)) -> ApiConfig {
+    let mut types = json!(protected(&json!({})).types);
+    let all = types.as_array_mut().unwrap();
+    let users = all.iter_mut().find(|declared| declared["name"] == "User");
+    change(users.unwrap()["access"].as_array_mut().unwrap());
+    all.push(json!({
+        "name": "Grant", "partOf": {"type": "User", "inverse": "grants"},
+        "fields": [{"name": "right", "type": "Text", "writeRoles": ["admin"], "default": "none"}],
+    }));
+    protected(&json!({"types": types}))
+}
+
 impl Office {
     async fn open() -> Self {
+        Self::with(settings(|_| ())).await
+    }
+
+    async fn with(settings: ApiConfig) -> Self {
         let postgres = Postgres::start().await;
-        let server = TestServer::ready(&postgres, None, protected(&json!({}))).await;
+        let server = TestServer::ready(&postgres, None, settings).await;
         let owner = User::administrator(server.api).await;
         let users = owner.get("/users").await.expect(200).json();
         let email = "leaver@shop.example";
@@ -38,7 +56,7 @@ impl Office {
             leaver: User::of(server.api, &tokens.expect(200).json()),
             owner_id: users["items"][0]["id"].as_str().unwrap().to_owned(),
             postgres,
-            _server: server,
+            server,
             owner,
             leaver_id,
         }
@@ -62,6 +80,11 @@ impl Office {
             ("PATCH", &owner, json!({"email": "mine@shop.example"})),
             ("DELETE", &owner, Value::Null),
             ("POST", "/users", accomplice),
+            (
+                "POST",
+                "/grants",
+                json!({"user": self.owner_id, "right": "all"}),
+            ),
             ("POST", "/auth/password", reset),
             ("POST", "/auth/password", change),
         ] {
@@ -117,4 +140,45 @@ async fn a_request_that_has_begun_before_a_dismissal_does_not_take_it_back() {
     let (answer, ()) = join(office.leaver.post("/users", &accomplice), commit).await;
     answer.expect(401);
     assert_eq!(count(&observer, "\"user\" where role = 'admin'").await, 1);
+}
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn an_administrator_sets_no_password_of_a_user_whom_no_rule_lets_them_change() {
+    let office = Office::with(settings(|rules| {
+        let north = [json!({"field": "team", "values": ["north"]})];
+        *rules = vec![
+            json!({"name": "see", "roles": ["admin"], "allow": ["Read", "Create"]}),
+            json!({"name": "north", "roles": ["admin"], "allow": ["Update"], "where": north}),
+        ];
+    }))
+    .await;
+    let reset = json!({"user": office.owner_id, "password": "taken over"});
+    office
+        .leaver
+        .post("/auth/password", &reset)
+        .await
+        .expect(403);
+    // The owner's own password still works.
+    User::administrator(office.server.api).await;
+}
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn a_sign_up_sets_no_protected_field_of_a_part() {
+    let office = Office::open().await;
+    let sign_up = async |grant: Value| {
+        let user = json!({"email": "new@shop.example", "password": PASSWORD, "grants": [grant]});
+        office.server.api.post("/api/auth/sign-up", &user).await
+    };
+    assert!(
+        sign_up(json!({"right": "all"}))
+            .await
+            .status
+            .is_client_error()
+    );
+    sign_up(json!({})).await.expect(201);
+    let grants = office.owner.get("/grants").await.expect(200).json();
+    assert_eq!(grants["items"].as_array().unwrap().len(), 1);
+    assert_eq!(grants["items"][0]["right"], "none");
 }

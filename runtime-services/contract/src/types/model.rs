@@ -79,14 +79,19 @@ impl Model {
     /// Access rules that apply to `id`. A part has those of its outermost parent.
     #[must_use]
     pub fn rules(&self, id: EntityId) -> &[Rule] {
-        let mut entity = self.entity(id);
+        &self.entity(self.whole(id)).rules
+    }
+
+    /// The outermost parent of a part. Any other type is its own whole.
+    #[must_use]
+    pub fn whole(&self, mut id: EntityId) -> EntityId {
         // The loop ends because `validate` rejects a type that is a part of itself.
         while let Some(Kind::Reference { to, .. }) =
-            entity.parent_column().map(|column| &column.kind)
+            self.entity(id).parent_column().map(|column| &column.kind)
         {
-            entity = self.entity(*to);
+            id = *to;
         }
-        &entity.rules
+        id
     }
 
     /// Whether a rule allows `action` on `id` to any caller.
