@@ -6,7 +6,7 @@ use orlop_crds::{Fix, Reason, RootCause};
 
 use super::{
     members::{Members, Step},
-    topology::TopologyDiff,
+    topology::{TopologyDiff, declared_name},
 };
 use crate::{
     ReadFailure, Readiness,
@@ -43,14 +43,28 @@ pub(super) fn of_answer(
         Some(pass.cause(Reason::MemoryFull, full("memory")))
     } else if let Some((queue, found)) = difference.conflicts.first_key_value() {
         let message = format!("'{queue}' exists on the broker as {found}");
-        Some(pass.cause(Reason::NameTaken, message))
+        let field = format!("spec.rabbitmq.queues[{}].name", declared_name(queue));
+        let fix = "declare the queue with another name; only if nobody needs the existing queue and its \
+                   messages, delete that instead";
+        Some(
+            pass.cause(Reason::NameTaken, message)
+                .with_fix(Fix::change(field, fix)),
+        )
     } else {
         let declaring = difference.is_incomplete.then(|| pass.declaring("queues"));
         declaring.or(change)
     };
+    let undeclared = match pass.broker.nodes() {
+        Some(_) => "no longer declared, and kept",
+        None => "declared earlier or by another application, and kept",
+    };
     let declared = format!(
-        "queues declared: {declared}{}{}",
-        remark("no longer declared, and kept", &difference.undeclared),
+        "queues declared: {declared}{}{}{}",
+        remark(undeclared, &difference.undeclared),
+        remark(
+            "still with the delays or the `keep` of an earlier or another manifest",
+            &difference.with_other_settings
+        ),
         remark(
             "not created by Orlop, and left as they are",
             &difference.of_others

@@ -59,10 +59,13 @@ pub(crate) struct TopologyDiff {
     /// Queues whose name is used by a queue of another type or with other arguments. The value
     /// describes that queue.
     pub(crate) conflicts: BTreeMap<String, String>,
-    /// Queues that Orlop has declared and that the spec no longer has.
+    /// Queues that Orlop has declared and that the spec does not have. On an external broker they include
+    /// those of other applications.
     pub(crate) undeclared: BTreeSet<String>,
     /// Declared queues that Orlop has not created, and that get no policy from it.
     pub(crate) of_others: BTreeSet<String>,
+    /// Queues on an external broker that keep the settings of an earlier spec, or of another application.
+    pub(crate) with_other_settings: BTreeSet<String>,
     /// Whether something is missing that clients need. Policies and permissions are replaced while
     /// their queues are in use, for example after an upgrade of the operator.
     pub(crate) is_incomplete: bool,
@@ -72,11 +75,7 @@ impl TopologyDiff {
     /// Whether a declared queue exists as declared, with its retry queues and its dead-letter
     /// queue.
     pub(crate) fn is_declared(&self, name: &str) -> bool {
-        let belongs = |queue: &str| {
-            queue
-                .strip_prefix(name)
-                .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
-        };
+        let belongs = |queue: &str| declared_name(queue) == name;
         let mut actions = self.actions.iter();
         let is_missing =
             actions.any(|it| matches!(it, Action::DeclareQueue { name } if belongs(name)));
@@ -210,18 +209,28 @@ impl Topology {
             actions.push(Action::PutPolicy { name, policy });
         }
         actions.extend(self.missing_policies(reading));
-        actions.extend(self.unused_policies(reading));
+        // On an external broker, a policy without a queue may be from another application, which is about
+        // to create that queue.
+        if is_own {
+            actions.extend(self.unused_policies(reading));
+        }
         let (mut conflicts, mut of_others) = (BTreeMap::new(), BTreeSet::new());
         for name in &self.queues {
             match reading.queues.get(name) {
+                None if serves_refused_queue(name, reading) => (),
                 None => actions.push(Action::DeclareQueue { name: name.clone() }),
                 Some(queue) => {
                     conflicts.extend(conflict(queue).map(|found| (name.clone(), found)));
                 }
             }
         }
-        for (name, (purpose, _)) in &self.policies {
-            if has_own_policy(name, reading) || self.sets_policy(name, *purpose, reading) {
+        let mut with_other_settings = BTreeSet::new();
+        for (name, (purpose, policy)) in &self.policies {
+            if !reading.queues.contains_key(name) || self.sets_policy(name, *purpose, reading) {
+                continue;
+            }
+            if let Some(live) = reading.policies.get(&policy_name(name)) {
+                with_other_settings.extend((live != policy).then(|| name.clone()));
                 continue;
             }
             if matches!(purpose, Purpose::Retries { .. }) {
@@ -253,6 +262,7 @@ impl Topology {
             conflicts,
             undeclared: undeclared.cloned().collect(),
             of_others,
+            with_other_settings,
         }
     }
 
@@ -267,15 +277,14 @@ impl Topology {
     /// there only the expiry of dead letters could do harm.
     fn sets_policy(&self, queue: &str, purpose: Purpose, reading: &BrokerReading) -> bool {
         let (is_own_broker, is_own_queue) = (self.has_own_broker(), has_own_policy(queue, reading));
-        let is_new = !reading.queues.contains_key(queue);
-        is_new
-            || match purpose {
-                Purpose::Jobs => is_own_broker || is_own_queue,
-                Purpose::Retries { is_declared } => is_own_broker || (is_own_queue && is_declared),
-                Purpose::DeadLetters { is_declared } => {
-                    is_declared || (is_own_broker && is_own_queue)
-                }
-            }
+        if !reading.queues.contains_key(queue) {
+            return !serves_refused_queue(queue, reading);
+        }
+        match purpose {
+            Purpose::Jobs => is_own_broker || is_own_queue,
+            Purpose::Retries { is_declared } => is_own_broker || (is_own_queue && is_declared),
+            Purpose::DeadLetters { is_declared } => is_declared || (is_own_broker && is_own_queue),
+        }
     }
 
     fn missing_users(&self, reading: &BrokerReading) -> impl Iterator<Item = Action> {
@@ -349,6 +358,18 @@ fn dead_letters_to(queue: &str) -> [(&'static str, Argument); 4] {
 
 pub(crate) fn policy_name(queue: &str) -> String {
     format!("{PREFIX}{queue}")
+}
+
+/// The declared queue to which this one belongs: `mail` for `mail.dead`, and for `mail` itself.
+pub(crate) fn declared_name(queue: &str) -> &str {
+    queue.split('.').next().unwrap_or(queue)
+}
+
+/// Whether the declared queue exists with properties that Orlop cannot use. It then needs no retries and no
+/// dead letters.
+fn serves_refused_queue(queue: &str, reading: &BrokerReading) -> bool {
+    let declared = reading.queues.get(declared_name(queue));
+    declared.and_then(conflict).is_some()
 }
 
 fn has_own_policy(queue: &str, reading: &BrokerReading) -> bool {

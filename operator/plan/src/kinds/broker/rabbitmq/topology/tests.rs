@@ -246,3 +246,35 @@ fn the_defaults_of_a_second_application_do_not_replace_the_settings_of_the_first
     apply_all(&topology(5), &mut reading);
     assert_eq!(external(None).diff(&reading).actions, []);
 }
+
+#[test]
+fn the_policy_of_a_queue_that_another_application_is_about_to_create_stays() {
+    let mut reading = BrokerReading::default();
+    apply_all(&external(None), &mut reading);
+    let theirs = reading.policies["orlop.jobs"].clone();
+    reading.policies.insert("orlop.mail".to_owned(), theirs);
+    assert_eq!(external(None).diff(&reading).actions, []);
+}
+
+#[test]
+fn a_refused_queue_gets_no_queues_for_retries_and_dead_letters() {
+    let mut classic = quorum();
+    classic.kind = "classic".to_owned();
+    let mut reading = BrokerReading::default();
+    reading.queues.insert("jobs".to_owned(), classic);
+    let diff = external(None).diff(&reading);
+    assert_eq!(diff.actions, []);
+    assert!(diff.conflicts.keys().eq(["jobs"]));
+}
+
+#[test]
+fn a_setting_that_has_left_the_spec_of_an_external_broker_is_reported() {
+    let (mut reading, brief) = (
+        BrokerReading::default(),
+        external(Some(Duration::from_mins(1))),
+    );
+    apply_all(&brief, &mut reading);
+    assert!(brief.diff(&reading).with_other_settings.is_empty());
+    let kept = external(None).diff(&reading).with_other_settings;
+    assert!(kept.iter().eq(["jobs.dead"]));
+}
