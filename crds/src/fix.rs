@@ -145,7 +145,7 @@ impl From<Reason> for Fix {
             R::AwaitingPromotion => release(&["promote", "abort"]),
             R::ConfigMissing => outside("env"),
             R::DependencyMissing => outside("uses"),
-            R::VolumePending => outside("storage"),
+            R::VolumePending => outside("storageClassName"),
             R::HandlerFailing => outside("handler"),
             R::RestoreRefused => outside("to"),
             R::BindingMissing

@@ -3,6 +3,7 @@
 //! Messages contain no pod names, counters, addresses or times. A lasting cause must have the same
 //! text in every pass, or the status would be written again and again.
 
+mod placement;
 mod probes;
 
 use std::fmt;
@@ -14,14 +15,15 @@ use k8s_openapi::api::{
 };
 use orlop_crds::{Fix, Reason, RootCause};
 
-use self::probes::{probe_failure, sidecar_probe};
+use self::{
+    placement::{unmounted, unschedulable},
+    probes::{probe_failure, sidecar_probe},
+};
 use crate::{
     Observed,
+    engine::remedy,
     kube::{
-        pod_status::{
-            self, deployment_condition, is_ready, last_termination, pod_condition, started_at,
-            waiting,
-        },
+        pod_status::{self, deployment_condition, is_ready, last_termination, started_at, waiting},
         termination_message::last_line,
         text::shorten,
     },
@@ -72,6 +74,17 @@ impl Cause {
             message: sentence(&self.message),
             ..self
         }
+    }
+
+    /// The same cause in an init container or a sidecar, which have their own settings.
+    fn of_container(self, name: &str) -> Self {
+        let mut fix = self.fix.clone().unwrap_or_else(|| self.reason.into());
+        fix.remedy.field = fix
+            .remedy
+            .field
+            .map(|setting| remedy::of_container(name, &setting));
+        let cause = self.reworded(|message| format!("container '{name}': {message}"));
+        cause.with_fix(fix)
     }
 
     /// The root cause of a component, with the failing object.
@@ -156,54 +169,9 @@ fn diagnose_pod(
         let cause = diagnose_waiting(status)
             .or_else(|| sidecar_probe(pod, status, now))
             .or_else(|| crash_loop(status, now))?;
-        Some(cause.reworded(|message| format!("container '{}': {message}", status.name)))
+        Some(cause.of_container(&status.name))
     });
     unschedulable(pod).or_else(|| main.chain(further).chain(unmounted(pod, observed)).min())
-}
-
-/// Words in the scheduler's messages for claims that are unbound, missing, or bound in another zone. They
-/// differ between the versions of Kubernetes.
-const VOLUME_REFUSALS: [&str; 6] = [
-    "PersistentVolume",
-    "persistentvolumeclaim",
-    "persistent volume",
-    "non-existent pv",
-    "volume node affinity",
-    "available volume zone",
-];
-
-fn unmounted(pod: &Pod, observed: &Observed) -> Option<Cause> {
-    let failures = observed.mount_failures.iter();
-    let mut failures = failures.filter(|failure| !failure.message.contains(KUBELET_IS_BEHIND));
-    let failure = failures.find(|failure| Some(&failure.pod) == pod.metadata.name.as_ref())?;
-    let message = format!("a volume cannot be mounted: {}", quoted(&failure.message));
-    // The kubelet says `MountVolume.SetUp failed for volume "keys" : secret "tokens" not found`.
-    let missing = [": secret \"", ": configmap \""]
-        .into_iter()
-        .find_map(|start| {
-            let (_, rest) = failure.message.split_once(start)?;
-            rest.strip_suffix("\" not found")
-        });
-    Some(match missing {
-        Some(name) => Cause::config_missing(name, message),
-        None => Cause::new(Reason::VolumePending, message),
-    })
-}
-
-fn unschedulable(pod: &Pod) -> Option<Cause> {
-    let (status, reason, message) = pod_condition(pod, "PodScheduled")?;
-    (status == "False" && reason == "Unschedulable").then(|| {
-        // The rest says that preemption does not help either.
-        let detail = message.split(" preemption:").next().unwrap_or(message);
-        let detail = quoted(detail.trim_end_matches('.'));
-        if VOLUME_REFUSALS.iter().any(|words| detail.contains(words)) {
-            return Cause::new(
-                Reason::VolumePending,
-                format!("no node has the volume: {detail}"),
-            );
-        }
-        Cause::new(Reason::Unschedulable, format!("no node fits: {detail}"))
-    })
 }
 
 fn diagnose_waiting(status: &ContainerStatus) -> Option<Cause> {

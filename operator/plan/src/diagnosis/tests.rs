@@ -114,6 +114,38 @@ fn a_pending_volume_is_not_reported_as_a_missing_node() {
 }
 
 #[test]
+fn the_refusal_of_the_scheduler_determines_the_setting_to_change() {
+    for (refusal, expected) in [
+        (
+            "1 Insufficient cpu, 2 node(s) didn't match Pod's node affinity/selector",
+            Some("resources.requests"),
+        ),
+        (
+            "3 node(s) didn't match Pod's node affinity/selector",
+            Some("nodeSelector"),
+        ),
+        (
+            "pod has unbound immediate PersistentVolumeClaims",
+            Some("storageClassName"),
+        ),
+        ("3 node(s) had untolerated taint(s)", None),
+        (
+            "2 node(s) didn't match PersistentVolume's node affinity",
+            None,
+        ),
+    ] {
+        let pod = pod(&json!({"conditions": [{
+            "type": "PodScheduled", "status": "False", "reason": "Unschedulable",
+            "message": format!("{refusal}. no new claims to deallocate, preemption: none"),
+        }]}));
+        let cause = diagnose(None, &[&pod], &Observed::default(), now());
+        let cause = cause.unwrap().at("web", &"Deployment/web");
+        assert!(cause.detail.ends_with(refusal), "{cause}");
+        assert_eq!(cause.remedy.unwrap().field.as_deref(), expected);
+    }
+}
+
+#[test]
 fn a_volume_that_cannot_be_attached_is_the_cause_of_its_pod_only() {
     let creating = json!({"waiting": {"reason": "ContainerCreating"}});
     let pod = pod(&container(&creating, &json!({}), 0));

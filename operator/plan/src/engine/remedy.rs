@@ -4,7 +4,7 @@
 //! *setting* is `spec.resources` in a service and `spec.postgres.resources` in a database. So causes name the
 //! setting, and each kind [says](super::Reconcile::field) where it has it.
 
-use orlop_crds::{RemedyType, RootCause, fix::RELEASE};
+use orlop_crds::{RemedyType, RootCause, fix::RELEASE, pod::PodExtensions};
 
 /// Gives the fix its object and the whole path of its field. `field` returns the path of a setting, or `None`
 /// if the object has no such setting. A fix that has an object is complete: it was taken over from a
@@ -43,6 +43,41 @@ pub(crate) fn complete(
 pub(crate) fn within(section: &str, fields: &[&str], setting: &str) -> Option<String> {
     let has_setting = fields.contains(&first_part(setting));
     has_setting.then(|| format!("{section}.{setting}"))
+}
+
+/// The setting of an init container or a sidecar, such as `containers[proxy].image`. The status of a pod does
+/// not show which of the two it is.
+pub(crate) fn of_container(name: &str, setting: &str) -> String {
+    format!("containers[{name}].{setting}")
+}
+
+/// The path of a setting that all programs of users have, if `section` of the spec declares one.
+pub(crate) fn of_program(section: &str, pod: &PodExtensions, setting: &str) -> Option<String> {
+    let lists = [
+        ("initContainers", &pod.init_containers),
+        ("sidecars", &pod.sidecars),
+    ];
+    let mut containers = lists.into_iter().flat_map(|(list, containers)| {
+        containers
+            .iter()
+            .map(move |container| (list, &container.name))
+    });
+    let of_further = containers.find_map(|(list, name)| {
+        let own = setting.strip_prefix(&of_container(name, ""))?;
+        within(
+            &format!("{section}.{list}[{name}]"),
+            &["env", "image", "probes", "resources"],
+            own,
+        )
+    });
+    of_further.or_else(|| match setting {
+        "storageClassName" => Some(format!("{section}.volumes")),
+        _ => within(
+            section,
+            &["env", "image", "nodeSelector", "resources", "uses"],
+            setting,
+        ),
+    })
 }
 
 fn first_part(path: &str) -> &str {

@@ -19,20 +19,24 @@ pub(crate) use credentials::{Credential, Credentials, binding};
 pub(crate) use rendering::{Rendering, choose, older_default};
 pub(crate) use services::{headless, service};
 pub(crate) use stateful_set::{DataNodes, Mounted};
-pub(crate) use volumes::{Storage, Volumes};
+pub(crate) use volumes::{Storage, Volumes, is_waiting};
 
 use crate::{
     diagnosis::Cause,
     engine::{
-        Invalid,
+        Invalid, remedy,
         validation::{NAME_CHARS_MAX, object_name},
     },
     kube::{Owner, labels, metadata},
     names,
 };
 
-/// The settings that every engine has for its nodes.
-pub(crate) const SETTINGS: [&str; 4] = ["image", "resources", "storage", "storageClassName"];
+/// The path of a setting that every engine has for its nodes. `engine` is its section, such as `spec.kafka`.
+pub(crate) fn field(engine: &str, setting: &str) -> Option<String> {
+    let of_nodes = ["image", "resources", "storage", "storageClassName"];
+    remedy::within(engine, &of_nodes, setting)
+        .or_else(|| remedy::within("spec", &["nodeSelector"], setting))
+}
 
 /// Identity of a data service. Worker pools use it too.
 #[derive(Clone, Debug, PartialEq, Eq)]

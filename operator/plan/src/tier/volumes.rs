@@ -8,7 +8,7 @@ use k8s_openapi::{
     api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpec, VolumeResourceRequirements},
     apimachinery::pkg::{api::resource, apis::meta::v1::ObjectMeta},
 };
-use orlop_crds::{Fix, Quantity, Reason, RootCause};
+use orlop_crds::{Fix, Quantity, Reason, Remedy, RootCause};
 
 use super::Tier;
 use crate::{
@@ -231,7 +231,7 @@ impl Volumes {
 
     /// Gives a cause about a missing volume the fix that applies to a data service.
     pub(crate) fn explain(&self, cause: RootCause, observed: &Observed) -> RootCause {
-        if cause.reason != Reason::VolumePending {
+        if !is_unbound(&cause) {
             return cause;
         }
         let fix = match (self.with_old_class(observed), &self.wanted.class) {
@@ -274,6 +274,13 @@ impl Volumes {
     }
 }
 
+/// Whether a pod waits for a claim that has no volume. A storage class cannot help one whose volume is out of
+/// reach.
+fn is_unbound(cause: &RootCause) -> bool {
+    let names_class = |remedy: &Remedy| remedy.field.is_some();
+    cause.reason == Reason::VolumePending && cause.remedy.as_deref().is_some_and(names_class)
+}
+
 /// The claim of a backup server has another size.
 fn of_nodes(observed: &Observed) -> impl Iterator<Item = &PersistentVolumeClaim> {
     let claims = observed.claims.iter();
@@ -288,7 +295,7 @@ fn templates(observed: &Observed) -> impl Iterator<Item = Storage> {
 }
 
 /// Whether the claim never had a volume.
-fn is_waiting(claim: &PersistentVolumeClaim) -> bool {
+pub(crate) fn is_waiting(claim: &PersistentVolumeClaim) -> bool {
     let phase = claim.status.as_ref().and_then(|it| it.phase.as_deref());
     phase.is_none_or(|phase| phase == "Pending")
 }

@@ -133,3 +133,46 @@ fn an_external_tier_has_none_of_the_settings_of_nodes() {
     assert_eq!(fields::<CacheTier>(&spec, "Secret/address"), [].into());
     assert_eq!(fields::<BrokerTier>(&spec, "Secret/address"), [].into());
 }
+
+#[test]
+fn a_further_container_and_the_job_of_a_release_have_their_own_fields() {
+    let spec = json!({
+        "image": "web", "port": 80,
+        "initContainers": [{"name": "fetch", "image": "fetch"}],
+        "sidecars": [{"name": "proxy", "image": "proxy"}],
+        "release": {
+            "migrate": {"image": "migrate"},
+            "checks": [{"name": "smoke", "job": {"image": "smoke"}}],
+        },
+    });
+    let service = json!({"metadata": {"name": "shop"}, "spec": spec});
+    let service: AppService = serde_json::from_value(service).unwrap();
+    for (setting, blamed, image, expected) in [
+        (
+            "containers[fetch].image",
+            "Deployment/shop",
+            "fetch",
+            "spec.initContainers[fetch].image",
+        ),
+        (
+            "containers[proxy].resources",
+            "Deployment/shop",
+            "",
+            "spec.sidecars[proxy].resources",
+        ),
+        ("image", "Job/shop", "migrate", "spec.release.migrate.image"),
+        (
+            "image",
+            "Job/shop",
+            "smoke",
+            "spec.release.checks[smoke].job.image",
+        ),
+        ("image", "Job/shop", "web", "spec.image"),
+        ("nodeSelector", "Deployment/shop", "", "spec.nodeSelector"),
+    ] {
+        let cause = RootCause::new(Reason::ImagePullFailed, "shop", &blamed, "detail");
+        let cause = cause.with_fix(Fix::change(setting, "").with_value(image));
+        assert_eq!(service.field(setting, &cause).as_deref(), Some(expected));
+        assert!(has_field("AppService", expected), "{expected}");
+    }
+}

@@ -187,3 +187,35 @@ fn the_condition_names_why_the_data_is_not_protected() {
         assert_eq!(until.is_none(), reaches_the_present, "{reason}");
     }
 }
+
+#[test]
+fn a_claim_for_backups_that_waits_with_an_earlier_class_has_a_command_as_its_fix() {
+    for (class, has_command) in [("misspelled", true), ("local", false)] {
+        let spec = json!({"postgres": {"storageClassName": "local"}, "backup": {}});
+        let mut nodes = Nodes::settled(&spec);
+        let unbound = json!({
+            "type": "PodScheduled", "status": "False", "reason": "Unschedulable",
+            "message": "0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.",
+        });
+        let server = json!({
+            "metadata": {"name": "server", "labels": {"orlop.dev/role": "backup"}},
+            "status": {"conditions": [unbound]},
+        });
+        let simulation = &mut nodes.simulation;
+        simulation
+            .observed
+            .pods
+            .push(serde_json::from_value(server).unwrap());
+        simulation.claims = vec![json!({
+            "metadata": {"name": "hold-pg-backup", "labels": {"orlop.dev/role": "backup"}},
+            "spec": {"storageClassName": class, "resources": {"requests": {"storage": "1Gi"}}},
+        })];
+        let status = simulation.plan().status;
+        let message = &status
+            .condition(ConditionType::DataProtected)
+            .unwrap()
+            .message;
+        let command = "`kubectl delete pvc/hold-pg-backup`";
+        assert_eq!(message.contains(command), has_command, "{message}");
+    }
+}

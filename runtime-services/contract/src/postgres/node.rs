@@ -82,6 +82,8 @@ pub struct NodeState {
     pub is_archive_late: bool,
     /// Why PostgreSQL runs without parameters, extensions or the locale, one sentence for each.
     pub rejected: Vec<String>,
+    /// The field of `spec.postgres` that the first sentence is about. Earlier agents name none.
+    pub rejected_field: Option<String>,
     /// Restores whose replaced data is on this node's volume, and data that was [`SET_ASIDE`].
     pub old_data: Vec<String>,
     /// Identifier of the database, which all its copies and backups share.

@@ -65,11 +65,15 @@ impl Node {
     }
 
     /// Reports a parameter, an extension or a locale that does not apply.
-    fn reject(&self, sentence: String) {
+    fn reject(&self, field: &str, sentence: String) {
         tracing::warn!(cause = sentence, "a setting is left out");
         self.status.send_modify(|status| {
             if !status.state.rejected.contains(&sentence) {
                 status.state.rejected.push(sentence);
+                status
+                    .state
+                    .rejected_field
+                    .get_or_insert_with(|| field.to_owned());
             }
         });
     }

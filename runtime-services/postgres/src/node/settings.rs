@@ -32,7 +32,7 @@ pub(super) async fn write(node: &Node) -> Result<()> {
         files::write(FILE, &longer)?;
         match refusal(&data).await? {
             None => text = longer,
-            Some(cause) => node.reject(format!("the parameter '{name}': {cause}")),
+            Some(cause) => node.reject("parameters", format!("the parameter '{name}': {cause}")),
         }
     }
     files::write(FILE, &text)

@@ -60,10 +60,10 @@ pub(super) async fn run(node: &Node, client: &Client, passwords: &Passwords) -> 
         let create = format!("create extension if not exists {name} cascade");
         match client.batch_execute(&create).await {
             Err(error) if !client.is_closed() => {
-                node.reject(format!(
-                    "the extension '{extension}': {}",
-                    sql::cause(&error)
-                ));
+                node.reject(
+                    "extensions",
+                    format!("the extension '{extension}': {}", sql::cause(&error)),
+                );
             }
             created => created?,
         }
@@ -89,7 +89,7 @@ async fn database(node: &Node, client: &Client) -> Result<()> {
     };
     let locale = Locale::of_database(found.try_get(0)?, found.try_get(1)?);
     if let Some(declared) = declared.filter(|declared| **declared != locale) {
-        node.reject(format!(
+        node.reject("locale", format!(
             "the locale '{declared}': the database was created with '{locale}', which cannot change"
         ));
     }

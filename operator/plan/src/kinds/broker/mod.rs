@@ -82,13 +82,14 @@ impl Reconcile for BrokerTier {
             .kafka
             .as_ref()
             .map_or("spec.rabbitmq", |_| "spec.kafka");
-        let settings = [&tier::SETTINGS[..], &["nodes"]].concat();
         let setting = match setting {
             "memory" => "resources.limits.memory",
             "shards" => "nodes",
             other => other,
         };
-        remedy::within(engine, &settings, setting).filter(|_| self.spec.external.is_none())
+        let field =
+            tier::field(engine, setting).or_else(|| remedy::within(engine, &["nodes"], setting));
+        field.filter(|_| self.spec.external.is_none())
     }
 
     fn plan(

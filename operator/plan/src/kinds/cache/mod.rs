@@ -132,12 +132,10 @@ impl Reconcile for CacheTier {
         if blames(sentinels::ROLE) {
             return remedy::within("spec.valkey", &["image"], setting);
         }
-        let settings = [
-            &tier::SETTINGS[..],
-            &["memory", "replicasPerShard", "shards"],
-        ]
-        .concat();
-        remedy::within("spec.valkey", &settings, setting).filter(|_| self.spec.external.is_none())
+        let own = ["memory", "replicasPerShard", "shards"];
+        let field = tier::field("spec.valkey", setting)
+            .or_else(|| remedy::within("spec.valkey", &own, setting));
+        field.filter(|_| self.spec.external.is_none())
     }
 
     fn plan(

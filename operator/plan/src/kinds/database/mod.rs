@@ -82,8 +82,9 @@ impl Reconcile for DatabaseTier {
         let spec = &self.spec;
         let server = Agent::of(spec)?.server(self.metadata.name.as_deref()?);
         if cause.object == ObjectName::new(Kind::Deployment, &server).to_string() {
+            let of_volume = ["storage", "storageClassName"];
             return remedy::within("spec.backup", &["resources"], setting)
-                .or_else(|| remedy::within("spec.backup.store.volume", &["storage"], setting))
+                .or_else(|| remedy::within("spec.backup.store.volume", &of_volume, setting))
                 .or_else(|| remedy::within("spec.backup.store.s3", &["path"], setting));
         }
         let engine = if spec.is_mongodb() {
@@ -91,7 +92,7 @@ impl Reconcile for DatabaseTier {
         } else {
             "spec.postgres"
         };
-        remedy::within(engine, &tier::SETTINGS, setting)
+        tier::field(engine, setting)
     }
 
     fn plan(

@@ -60,18 +60,17 @@ impl ValidatedPlatform {
 
     /// Completes the fix of the edge or of a job. They have no objects of Orlop that could do so.
     pub(crate) fn with_complete_fix(&self, mut cause: RootCause) -> RootCause {
-        let job = self
-            .spec
-            .jobs
-            .iter()
-            .position(|job| job.name == cause.component);
+        let mut jobs = self.spec.jobs.iter().enumerate();
+        let job = jobs.find(|(_, job)| job.name == cause.component);
         let field = |setting: &str| match job {
-            Some(index) => remedy::within(
-                &format!("spec.jobs[{index}]"),
-                &["env", "image", "resources", "uses"],
+            Some((index, job)) => {
+                remedy::of_program(&format!("spec.jobs[{index}]"), &job.extensions, setting)
+            }
+            None => remedy::within(
+                "spec.edge",
+                &["nodeSelector", "replicas", "resources"],
                 setting,
             ),
-            None => remedy::within("spec.edge", &["replicas", "resources"], setting),
         };
         remedy::complete(
             &mut cause,

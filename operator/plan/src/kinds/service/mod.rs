@@ -100,20 +100,14 @@ impl Reconcile for AppService {
         Some(&status.record)
     }
 
-    fn field(&self, setting: &str, _: &RootCause) -> Option<String> {
-        let settings: &[_] = match self.spec.api {
-            Some(_) => &["replicas", "resources"],
-            None => &[
-                "env",
-                "image",
-                "probes",
-                "release",
-                "replicas",
-                "resources",
-                "uses",
-            ],
-        };
-        remedy::within("spec", settings, setting)
+    fn field(&self, setting: &str, cause: &RootCause) -> Option<String> {
+        if self.spec.api.is_some() {
+            return remedy::within("spec", &["nodeSelector", "replicas", "resources"], setting);
+        }
+        let of_job = (setting == "image").then(|| image_of_job(self, cause));
+        (of_job.flatten())
+            .or_else(|| remedy::within("spec", &["probes", "release", "replicas"], setting))
+            .or_else(|| remedy::of_program("spec", &self.spec.container.extensions, setting))
     }
 
     fn plan(
@@ -177,6 +171,24 @@ impl Reconcile for AppService {
             ..Report::new(status, readiness, writes)
         }
     }
+}
+
+/// The field of a migration or of a check, if its Job is blamed for an image of its own.
+fn image_of_job(service: &AppService, cause: &RootCause) -> Option<String> {
+    let image = cause.remedy.as_ref()?.value.as_ref()?;
+    let release = service.spec.template.release.as_ref();
+    let release = release.filter(|_| cause.object.starts_with("Job/"))?;
+    let migration = release.migrate.iter();
+    let migration = migration.map(|job| ("migrate".to_owned(), &job.container));
+    let checks = release.checks.iter().filter_map(|check| {
+        Some((
+            format!("checks[{}].job", check.name),
+            &check.job.as_ref()?.container,
+        ))
+    });
+    let mut jobs = migration.chain(checks);
+    let (field, _) = jobs.find(|(_, container)| container.image.as_ref() == Some(image))?;
+    Some(format!("spec.release.{field}.image"))
 }
 
 /// Stored pod templates of the revisions that run, are migrated, get a note about their migration, or

@@ -124,16 +124,8 @@ impl Reconcile for WorkerPool {
     }
 
     fn field(&self, setting: &str, _: &RootCause) -> Option<String> {
-        let settings = [
-            "env",
-            "handler",
-            "image",
-            "probes",
-            "resources",
-            "source",
-            "uses",
-        ];
-        remedy::within("spec", &settings, setting)
+        remedy::within("spec", &["handler", "probes", "source"], setting)
+            .or_else(|| remedy::of_program("spec", &self.spec.extensions, setting))
     }
 
     fn plan(

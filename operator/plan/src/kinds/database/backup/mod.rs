@@ -15,7 +15,9 @@ use k8s_openapi::api::{
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use orlop_contract::backup::Protected;
-use orlop_crds::{DatabaseTierStatus, Quantity, pod::PodOptions, quantity::Amount};
+use orlop_crds::{
+    DatabaseTierStatus, Fix, Quantity, Reason, RootCause, pod::PodOptions, quantity::Amount,
+};
 
 use self::server::{Means, Server};
 pub(super) use self::validate::{ValidatedBackups, validate};
@@ -27,7 +29,7 @@ use crate::{
     Kind, ObjectName, Observed,
     kube::{labels, metadata},
     program::job,
-    tier::{Storage, Tier, Volumes},
+    tier::{Storage, Tier, Volumes, is_waiting},
 };
 
 /// Role of a drill's Job and pod.
@@ -103,9 +105,7 @@ impl<'a> Backups<'a> {
             size: declared
                 .storage
                 .unwrap_or_else(|| Quantity::new(default.text(true))),
-            class: declared
-                .storage_class_name
-                .or_else(|| volumes.class().cloned()),
+            class: self.class().cloned(),
         };
         let storage = match self.observed.claim(&name) {
             Some(claim) => wanted.possible_for(claim)?,
@@ -118,6 +118,34 @@ impl<'a> Backups<'a> {
             ..self.tier.metadata(name)
         };
         Some(claim)
+    }
+
+    /// The storage class of the store's volume. `None` for the default of the cluster.
+    fn class(&self) -> Option<&String> {
+        let declared = self.declared.store.volume.as_ref();
+        let own = declared.and_then(|volume| volume.storage_class_name.as_ref());
+        own.or(self.volumes.class())
+    }
+
+    /// Gives the fix for a claim that waits with another class than the spec has by now.
+    fn explain(self, cause: RootCause) -> RootCause {
+        let stale = self.claim_name().and_then(|ObjectName { name, .. }| {
+            let claim = self
+                .observed
+                .claim(&name)
+                .filter(|claim| is_waiting(claim))?;
+            let class = claim.spec.as_ref()?.storage_class_name.as_ref()?;
+            (Some(class) != self.class()).then_some((name, class))
+        });
+        let Some((name, class)) = stale.filter(|_| cause.reason == Reason::VolumePending) else {
+            return cause;
+        };
+        let command = format!("kubectl delete pvc/{name}");
+        let sentence = format!(
+            "the claim has no data yet, and its storage class '{class}' cannot change: run `{command}`, \
+             and it is created again"
+        );
+        cause.with_fix(Fix::run([command], sentence))
     }
 
     fn labels(self, role: &str) -> BTreeMap<String, String> {

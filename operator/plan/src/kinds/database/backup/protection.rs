@@ -75,7 +75,7 @@ impl<'a> Protection<'a> {
         let kind = ConditionType::DataProtected;
         let server = self.backups.server();
         let cause = match (server.absence(self.backups.observed, self.now), self.store) {
-            (Some(cause), _) => Some(cause),
+            (Some(cause), _) => Some(self.backups.explain(cause)),
             (None, Some(store)) => self.cause(store).or_else(|| self.failed_drill()),
             (None, None) if self.is_polled => {
                 let message = "the backup server has not read the store yet".to_owned();

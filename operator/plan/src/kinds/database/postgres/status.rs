@@ -94,9 +94,8 @@ impl View<'_> {
         if let Some(cause) = cause.or_else(|| self.change(turn, is_changing)) {
             return Some(postgres.volumes.explain(cause, pass.observed).into());
         }
-        if let Some(sentence) = self.states().find_map(|it| it.rejected.first()) {
-            let detail = format!("PostgreSQL runs without {}", diagnosis::quoted(sentence));
-            return Some(pass.tier.cause(Reason::InvalidSpec, detail).into());
+        if let Some(cause) = self.rejected_setting() {
+            return Some(cause.into());
         }
         let may_reject = postgres.locale.is_some()
             || !postgres.parameters.is_empty()
@@ -123,6 +122,20 @@ impl View<'_> {
         }
         let message = format!("the primary accepts connections{remarks}");
         Some(Readiness::available(message))
+    }
+
+    fn rejected_setting(&self) -> Option<RootCause> {
+        let node = self.states().find(|node| !node.rejected.is_empty())?;
+        let detail = format!(
+            "PostgreSQL runs without {}",
+            diagnosis::quoted(node.rejected.first()?)
+        );
+        let cause = self.pass.tier.cause(Reason::InvalidSpec, detail);
+        let field = match &node.rejected_field {
+            Some(field) => format!("spec.postgres.{field}"),
+            None => "spec.postgres".to_owned(),
+        };
+        Some(cause.with_fix(Fix::change(field, Reason::InvalidSpec.fix())))
     }
 
     fn states(&self) -> impl Iterator<Item = &NodeState> {
