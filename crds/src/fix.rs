@@ -132,7 +132,6 @@ impl From<Reason> for Fix {
         };
         match reason {
             R::ImagePullFailed => change("image"),
-            R::QuotaExceeded => change("replicas"),
             R::Unschedulable => change("resources.requests"),
             R::OutOfMemory => change("resources.limits.memory"),
             R::DiskFull => change("storage"),
@@ -143,6 +142,7 @@ impl From<Reason> for Fix {
             R::MigrationFailed => release(&["promote"]).with_field("release.migrate"),
             R::ReleaseHeld => release(&["promote"]),
             R::AwaitingPromotion => release(&["promote", "abort"]),
+            R::QuotaExceeded => outside("replicas"),
             R::ConfigMissing => outside("env"),
             R::DependencyMissing => outside("uses"),
             R::VolumePending => outside("storageClassName"),

@@ -13,7 +13,7 @@ use k8s_openapi::{
     },
     apimachinery::pkg::api::resource::Quantity,
 };
-use orlop_crds::{Fix, quantity::Amount, release::Shortage};
+use orlop_crds::{Fix, Reason, quantity::Amount, release::Shortage};
 
 use crate::{Object, Observed, kube::pod_status::deployment_condition};
 
@@ -103,10 +103,30 @@ impl Limit {
     }
 }
 
-/// Action that solves the refusal of pods without an amount that a quota counts. `None` for another
-/// refusal. An example is `failed quota: compute: must specify limits.cpu for: web; limits.memory
-/// for: web`.
+/// The fix for a lack of this resource of a quota. Fewer replicas are no remedy for a program, because one may
+/// be all that is declared.
+pub(crate) fn lowering(resource: &str) -> Fix {
+    let usual = Reason::QuotaExceeded;
+    match resource {
+        "cpu" | "memory" => Fix::change(format!("resources.requests.{resource}"), usual.fix()),
+        "requests.cpu" | "requests.memory" | CPU_LIMITS | "limits.memory" => {
+            Fix::change(format!("resources.{resource}"), usual.fix())
+        }
+        // The quota of one storage class has that class as a prefix.
+        _ if resource.ends_with("requests.storage") => {
+            Fix::change("storage", "raise the quota, or lower `storage`")
+        }
+        _ => usual.into(),
+    }
+}
+
+/// Action that solves a quota's refusal of pods. `None` for another refusal. Examples are
+/// `exceeded quota: compute, requested: requests.memory=1Gi, used: ...` and
+/// `failed quota: compute: must specify limits.cpu for: web; limits.memory for: web`.
 pub(crate) fn fix(refusal: &str) -> Option<Fix> {
+    if let Some((_, requested)) = refusal.split_once(", requested: ") {
+        return Some(lowering(requested.split('=').next()?));
+    }
     let (_, missing) = refusal.split_once(MUST_SPECIFY)?;
     let amounts = missing
         .split("; ")

@@ -1,6 +1,6 @@
 //! Finds the line of the manifest that causes a problem.
 
-use orlop_crds::Fix;
+use orlop_crds::{Fix, Remedy};
 use serde_json::Value;
 
 use super::Problem;
@@ -9,7 +9,7 @@ use crate::{
     report::Report,
 };
 
-/// Returns file, line and field. `None` if the file does not contain the object.
+/// Returns file, line and field. `None` if the file does not contain the object, or the fix is in another.
 pub(super) fn find(source: &Source, report: &Report, problem: &Problem) -> Option<String> {
     let (document, value) = source
         .documents
@@ -21,7 +21,14 @@ pub(super) fn find(source: &Source, report: &Report, problem: &Problem) -> Optio
         })
         // A file can have the same application for several namespaces.
         .min_by_key(|(_, value)| value["metadata"]["namespace"] != report.namespace.as_str())?;
+    // A Backup can have its fix in a DatabaseTier, whose fields are not in this document.
+    let own = format!("{}/{}", report.kind, report.name);
+    let is_other_object =
+        |remedy: &Remedy| remedy.object.as_ref().is_some_and(|object| *object != own);
     let remedy = problem.remedy.as_ref();
+    if report.kind != "AppPlatform" && remedy.is_some_and(is_other_object) {
+        return None;
+    }
     let path = section(&value["spec"], report, problem);
     let is_declared = |field: &String| value.pointer(&pointer(field)).is_some();
     let named = remedy.and_then(|remedy| remedy.field.as_ref());

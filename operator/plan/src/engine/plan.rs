@@ -1,7 +1,7 @@
 //! The result of one pass.
 
 use jiff::Timestamp;
-use orlop_crds::{CommonStatus, ConditionType, Reason};
+use orlop_crds::{CommonStatus, ConditionType, Fix, Reason};
 
 use crate::{
     Action,
@@ -84,6 +84,18 @@ impl Failure {
     /// all that its commands need.
     #[must_use]
     pub fn allows_actions(&self) -> bool {
+        self.is_refused_claim()
+    }
+
+    /// The fix, if there is a better one than that of the reason.
+    pub(super) fn fix(&self) -> Option<Fix> {
+        let sentence = "correct the cause that the API server names; a claim can only grow, so take other \
+                        changes back, or delete the claim if it is still Pending";
+        self.is_refused_claim()
+            .then(|| Fix::outside(sentence).with_field("storage"))
+    }
+
+    fn is_refused_claim(&self) -> bool {
         matches!(self, Self::Refused { target, .. } if target.kind == crate::Kind::PersistentVolumeClaim)
     }
 

@@ -71,7 +71,7 @@ pub(crate) fn of_program(section: &str, pod: &PodExtensions, setting: &str) -> O
         )
     });
     of_further.or_else(|| match setting {
-        "storageClassName" => Some(format!("{section}.volumes")),
+        "storage" | "storageClassName" => Some(format!("{section}.volumes")),
         _ => within(
             section,
             &["env", "image", "nodeSelector", "resources", "uses"],

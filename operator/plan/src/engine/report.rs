@@ -217,7 +217,7 @@ pub(super) fn failed<K: Reconcile>(
         object: target.to_string(),
         ..own_cause(object, reason, detail)
     };
-    let readiness = Readiness::from(cause);
+    let readiness = Readiness::from(cause.with_fix(failure.fix().unwrap_or_else(|| reason.into())));
     let recorded = object.status().map(CommonStatus::conditions);
     let generation = object.meta().generation;
     // A failed write is repeated, but only a change can make it succeed.

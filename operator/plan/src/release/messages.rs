@@ -8,7 +8,7 @@ use orlop_crds::{
 };
 
 use super::{Gate, ReleasePolicy, Traffic, observation, state::round_up_to_second};
-use crate::{Notice, NoticeLevel, Observed, diagnosis::Cause};
+use crate::{Notice, NoticeLevel, Observed, diagnosis::Cause, quota};
 
 /// What a namespace with NetworkPolicies needs, as a clause.
 pub(crate) const NETWORK_POLICY: &str = "a NetworkPolicy must admit connections from the pods \
@@ -51,6 +51,7 @@ pub(crate) fn missing_quota(record: &ReleaseRecord, observed: &Observed) -> Opti
         )
     } else {
         Cause::new(Reason::QuotaExceeded, shortage.to_string())
+            .with_fix(quota::lowering(&shortage.resource))
     })
 }
 

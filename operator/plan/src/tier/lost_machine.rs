@@ -11,13 +11,15 @@ use jiff::{SignedDuration, Timestamp};
 use orlop_crds::{Fix, Reason, RootCause};
 
 use super::Tier;
-use crate::{Kind, ObjectName, Observed, Readiness, Report, diagnosis::Cause, kube::metadata};
+use crate::{
+    Kind, ObjectName, Observed, Readiness, Report,
+    diagnosis::Cause,
+    kube::{labels::POD_NAME, metadata},
+};
 
 /// Time after the end of the grace period. A kubelet that runs kills the pod then, and needs seconds to
 /// unmount its volumes.
 const OVERDUE_AFTER: SignedDuration = SignedDuration::from_mins(1);
-/// Only the pods of StatefulSets have this label.
-const POD_NAME: &str = "statefulset.kubernetes.io/pod-name";
 
 /// Replaces a cause that would let the user wait, or search the log of a pod that does not run.
 pub(crate) fn explain<S>(report: &mut Report<S>, tier: &Tier, observed: &Observed, now: Timestamp) {

@@ -5,7 +5,9 @@
 //! the declared one. Kubernetes expands a volume if its storage class allows it.
 
 use k8s_openapi::{
-    api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpec, VolumeResourceRequirements},
+    api::core::v1::{
+        PersistentVolumeClaim, PersistentVolumeClaimSpec, Pod, VolumeResourceRequirements,
+    },
     apimachinery::pkg::{api::resource, apis::meta::v1::ObjectMeta},
 };
 use orlop_crds::{Fix, Quantity, Reason, Remedy, RootCause};
@@ -13,7 +15,7 @@ use orlop_crds::{Fix, Quantity, Reason, Remedy, RootCause};
 use super::Tier;
 use crate::{
     Kind, Object, ObjectName, Observed, Write,
-    kube::{labels, metadata},
+    kube::{labels, metadata, pod_status},
 };
 
 /// Name of the claim template. The claim of the pod `db-0` is `data-db-0`.
@@ -95,8 +97,8 @@ pub(crate) struct Volumes {
     wanted: Storage,
     /// What the status reports as reached. `None` before the first pass.
     recorded: Option<Storage>,
-    /// Whether the spec has a smaller size than the volumes.
-    keeps_larger: bool,
+    /// The size of the spec, if it is smaller than that of the volumes.
+    smaller: Option<Quantity>,
 }
 
 impl Volumes {
@@ -117,7 +119,7 @@ impl Volumes {
             (size, None) => size.unwrap_or(default),
         };
         Self {
-            keeps_larger: size.is_some_and(|size| size.units() < wanted.units()),
+            smaller: size.filter(|size| size.units() < wanted.units()).cloned(),
             wanted: Storage::new(wanted, class),
             recorded,
         }
@@ -155,10 +157,21 @@ impl Volumes {
         observed: &Observed,
     ) -> Vec<ObjectName> {
         let is_reached = self.recorded.as_ref().is_some_and(|it| self.is_wanted(it));
-        if is_reached && templates(observed).all(|template| self.is_wanted(&template)) {
+        let has_wanted_templates = templates(observed).all(|template| self.is_wanted(&template));
+        if is_reached && has_wanted_templates && self.smaller_before_start(observed).is_none() {
             return Vec::new();
         }
         pods.into_iter().map(|pod| Self::claim_of(&pod)).collect()
+    }
+
+    /// The smaller size of the spec, while no node has started. The larger one may be the reason, for example
+    /// because of a quota.
+    fn smaller_before_start(&self, observed: &Observed) -> Option<&Quantity> {
+        let is_node = |pod: &&Pod| metadata::label(&pod.metadata, labels::POD_NAME).is_some();
+        let mut nodes = observed.pods.iter().filter(is_node);
+        self.smaller
+            .as_ref()
+            .filter(|_| !nodes.any(pod_status::is_scheduled))
     }
 
     pub(crate) fn claim_of(pod: &str) -> ObjectName {
@@ -194,13 +207,17 @@ impl Volumes {
     }
 
     /// The values for the status: the wanted ones, unless a volume is smaller or has another class.
-    /// So a size that the storage class refuses can be taken back.
+    /// So a size that the storage class refuses can be taken back, and so can one that no volume ever had.
     pub(crate) fn reached(&self, observed: &Observed) -> Storage {
         let sizes = of_nodes(observed).filter_map(capacity);
         let smaller = sizes.filter(|size| size.units() < self.size().units());
         let claims = of_nodes(observed).filter_map(Storage::of);
         let mut classes = claims.map(|claim| claim.class);
-        let wanted = self.wanted.clone();
+        let mut wanted = self.wanted.clone();
+        let unused = self.smaller_before_start(observed);
+        if let Some(size) = unused.filter(|_| of_nodes(observed).all(is_waiting)) {
+            wanted.size = size.clone();
+        }
         let other = classes.find(|class| wanted.class.is_some() && *class != wanted.class);
         Storage {
             size: smaller.min_by_key(Quantity::units).unwrap_or(wanted.size),
@@ -219,8 +236,7 @@ impl Volumes {
                 reached.size
             )
         });
-        let larger = self
-            .keeps_larger
+        let larger = (self.smaller.is_some())
             .then(|| format!("; volumes cannot shrink, so they keep {size}"));
         let class = (reached.class != self.wanted.class).then(|| {
             let kept = reached.class.as_deref().unwrap_or_default();
@@ -231,14 +247,24 @@ impl Volumes {
 
     /// Gives a cause about a missing volume the fix that applies to a data service.
     pub(crate) fn explain(&self, cause: RootCause, observed: &Observed) -> RootCause {
+        if cause.reason == Reason::QuotaExceeded
+            && let Some(set) = self.with_old_size(observed)
+        {
+            // Without its dependants, the command can delete no volume.
+            let command = format!("kubectl delete statefulset/{set} --cascade=orphan");
+            let sentence = format!(
+                "the StatefulSet still asks for the earlier size: run `{command}`, and it is created again"
+            );
+            return cause.with_fix(Fix::run([command], sentence));
+        }
         if !is_unbound(&cause) {
             return cause;
         }
-        let fix = match (self.with_old_class(observed), &self.wanted.class) {
+        let fix = match (self.with_old_values(observed), &self.wanted.class) {
             (Some((set, claim)), _) => {
                 let command = format!("kubectl delete statefulset/{set} pvc/{claim}");
                 let sentence = format!(
-                    "the claim has no data yet, and its storage class cannot change: run `{command}`, and \
+                    "the claim has no data yet, and its size and storage class cannot change: run `{command}`, and \
                      both are created again"
                 );
                 Fix::run([command], sentence)
@@ -255,13 +281,34 @@ impl Volumes {
         cause.with_fix(fix)
     }
 
-    /// Names of a StatefulSet and of its claim, which waits with a class that is no longer declared.
-    fn with_old_class<'a>(&self, observed: &'a Observed) -> Option<(&'a str, &'a str)> {
+    /// Name of a StatefulSet that has no claim yet, and whose template is larger than declared.
+    fn with_old_size<'a>(&self, observed: &'a Observed) -> Option<&'a str> {
+        let mut sets = observed
+            .stateful_sets()
+            .filter_map(|set| set.metadata.name.as_deref());
+        sets.find(|set| {
+            let claim = Self::claim_of(&format!("{set}-0")).name;
+            self.is_too_large(&self.template(set, observed)) && observed.claim(&claim).is_none()
+        })
+    }
+
+    fn is_too_large(&self, storage: &Storage) -> bool {
+        storage.size.units() > self.size().units()
+    }
+
+    /// Names of a StatefulSet and of its claim, which waits with a class or a size that is no longer declared.
+    fn with_old_values<'a>(&self, observed: &'a Observed) -> Option<(&'a str, &'a str)> {
         let mut waiting = of_nodes(observed).filter(|claim| is_waiting(claim));
         waiting.find_map(|claim| {
             let name = claim.metadata.name.as_deref()?;
             let (set, _ordinal) = name.split_once('-')?.1.rsplit_once('-')?;
-            let class = Some(Storage::of(claim)?.class?);
+            let storage = Storage::of(claim)?;
+            // A claim with a source is filled from a snapshot, which needs its size.
+            let has_source = claim.spec.as_ref()?.data_source_ref.is_some();
+            if self.is_too_large(&storage) && !has_source {
+                return Some((set, name));
+            }
+            let class = Some(storage.class?);
             // Without a class in the template, the API server has set the default one.
             let was_declared =
                 self.wanted.class.is_some() || self.template(set, observed).class == class;

@@ -99,6 +99,16 @@ fn no_node_starts_until_each_has_reported_and_one_has_everything() {
             message.contains("annotate configmap hold-patroni-sync orlop.dev/first-node=POD"),
             "{message}"
         );
+        let remedy = nodes
+            .simulation
+            .plan()
+            .status
+            .cause
+            .unwrap()
+            .remedy
+            .unwrap();
+        let offers_first = remedy.commands.iter().any(|line| line.contains("=hold-0 "));
+        assert!(!offers_first || contents[0] != Content::Empty, "{remedy:?}");
 
         nodes.annotate("sync", FIRST_NODE, Some("hold-pg1-0".to_owned()));
         assert_eq!(

@@ -38,6 +38,7 @@ for_all_tiers!(
     a_claim_that_waits_without_a_class_gets_the_declared_one,
     a_claim_that_waits_with_a_wrong_class_has_a_command_as_its_fix,
     a_volume_keeps_its_class_and_the_status_says_so,
+    a_size_that_no_volume_ever_had_can_be_lowered,
 );
 
 fn a_larger_size_expands_the_claims_and_restarts_no_pod<K: Tier + Serialize>(
@@ -141,6 +142,49 @@ fn a_claim_that_waits_with_a_wrong_class_has_a_command_as_its_fix<K: Tier + Seri
         let command = format!("`kubectl delete statefulset/{set} pvc/data-{set}-0`");
         assert!(message.contains(&command), "{message}");
     }
+}
+
+fn a_size_that_no_volume_ever_had_can_be_lowered<K: Tier + Serialize>(
+    mut simulation: Simulation<K>,
+) {
+    declare(&mut simulation, "storage", "900Gi");
+    create_again(&mut simulation);
+    let set = simulation.stateful_sets().remove(0);
+    simulation.observed.pods.clear();
+    simulation.observed.snapshots = orlop_plan::Snapshots::default();
+    simulation.observed.refusals = vec![orlop_plan::Refusal {
+        object: orlop_plan::ObjectName::new(Kind::StatefulSet, &set),
+        message: "exceeded quota: disks, requested: requests.storage=900Gi, used: 0".to_owned(),
+    }];
+    simulation.pass();
+    assert!(simulation.ready().1.ends_with("lower `storage`"));
+
+    declare(&mut simulation, "storage", "8Gi");
+    simulation.pass();
+    simulation.pass();
+    let (_, message) = simulation.ready();
+    assert!(
+        message.contains(&format!(
+            "`kubectl delete statefulset/{set} --cascade=orphan`"
+        )),
+        "{message}"
+    );
+
+    // Without the quota, the claim exists and no storage is large enough.
+    simulation.observed.refusals.clear();
+    create_claims(&mut simulation, None, "Pending");
+    let message = wait_for_volumes(&mut simulation);
+    assert!(message.contains(&format!("pvc/data-{set}-0`")), "{message}");
+
+    simulation.claims.clear();
+    simulation
+        .observed
+        .children
+        .retain(|child| child.kind() != Kind::StatefulSet);
+    simulation.pass();
+    let set = simulation.child(Kind::StatefulSet, &set).unwrap();
+    let claim = &set["spec"]["volumeClaimTemplates"][0];
+    assert_eq!(claim["spec"]["resources"]["requests"]["storage"], "8Gi");
 }
 
 fn a_volume_keeps_its_class_and_the_status_says_so<K: Tier + Serialize>(

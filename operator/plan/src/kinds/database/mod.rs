@@ -81,7 +81,8 @@ impl Reconcile for DatabaseTier {
     fn field(&self, setting: &str, cause: &RootCause) -> Option<String> {
         let spec = &self.spec;
         let server = Agent::of(spec)?.server(self.metadata.name.as_deref()?);
-        if cause.object == ObjectName::new(Kind::Deployment, &server).to_string() {
+        let mut of_server = [Kind::Deployment, Kind::PersistentVolumeClaim].into_iter();
+        if of_server.any(|kind| cause.object == ObjectName::new(kind, &server).to_string()) {
             let of_volume = ["storage", "storageClassName"];
             return remedy::within("spec.backup", &["resources"], setting)
                 .or_else(|| remedy::within("spec.backup.store.volume", &of_volume, setting))

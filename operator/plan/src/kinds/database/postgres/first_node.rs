@@ -97,13 +97,16 @@ pub(super) fn fix(pass: Pass<'_>, candidates: impl Iterator<Item = u8>) -> Fix {
     let choose =
         |pod: &str| format!("kubectl annotate configmap {record} {FIRST_NODE}={pod} --overwrite");
     let sentence = format!(
-        "choose the node whose data counts by `{}`; the other nodes set aside what it lacks",
+        "choose the node whose data counts by `{}`; the other nodes keep or set aside what it lacks",
         choose("POD")
     );
-    Fix::run(
-        candidates.map(|node| choose(&pass.names().pod(node))),
-        sentence,
-    )
+    let commands: Vec<_> = candidates
+        .map(|node| choose(&pass.names().pod(node)))
+        .collect();
+    if commands.is_empty() {
+        return Fix::outside(sentence);
+    }
+    Fix::run(commands, sentence)
 }
 
 fn needs_comparison(pass: Pass<'_>, state: &State) -> bool {

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use orlop_contract::{
     backup::Space,
-    postgres::{DATABASE, NodeState, PORT, Role, SCOPE_LABEL},
+    postgres::{Content, DATABASE, NodeState, PORT, Role, SCOPE_LABEL},
 };
 use orlop_crds::{
     BindingReference, CommonStatus as _, ConditionType, DatabaseTierStatus, Fix, Reason, RootCause,
@@ -189,7 +189,10 @@ impl View<'_> {
         let (FirstNode::Undecided(volumes), pass) = (self.first, self.pass) else {
             return None;
         };
-        let known = volumes.iter().filter(|(_, content)| content.is_some());
+        // A person can still choose an empty volume, but no program should find that among the commands.
+        let known = volumes
+            .iter()
+            .filter(|(_, content)| matches!(content, Some(Content::Data { .. })));
         let choice = first_node::fix(pass, known.map(|(node, _)| *node));
         if let Some((node, _)) = volumes.iter().find(|(_, content)| content.is_none()) {
             let message =
