@@ -51,6 +51,7 @@ async fn jobs_run_once_or_on_schedule_and_the_status_has_their_results() -> Resu
 
         let mut renamed = nightly;
         renamed["name"] = json!("daily");
+        renamed["serviceAccountName"] = json!("default");
         let platform = with(platform, "/spec/jobs", json!([renamed]))?;
         namespace.apply(&platform).await?;
         eventually(WAIT_MAX, "only the renamed job is left", async || {
@@ -66,7 +67,21 @@ async fn jobs_run_once_or_on_schedule_and_the_status_has_their_results() -> Resu
             ensure!(only.ends_with("-daily") && are_new, "{only}: {jobs:?}");
             Ok(())
         })
-        .await
+        .await?;
+        loses_its_account(namespace, platform).await
+    })
+    .await
+}
+
+/// The API server restores an omitted `serviceAccountName` from a deprecated field.
+async fn loses_its_account(namespace: &TestNamespace, mut platform: Value) -> Result<()> {
+    let job = platform["spec"]["jobs"][0].as_object_mut();
+    job.context("no job")?.remove("serviceAccountName");
+    namespace.apply(&platform).await?;
+    eventually(WAIT_MAX, "the CronJob names no account", async || {
+        let schedules = namespace.kubectl("get cronjobs --output=yaml").await?;
+        ensure!(!schedules.contains("serviceAccountName:"), "{schedules}");
+        Ok(())
     })
     .await
 }

@@ -116,11 +116,26 @@ fn write(desired: Object, observed: &Observed) -> Result<Option<Write>, serde_js
         return Ok(None);
     }
     admission::keep_record(&mut desired, live);
+    clear_account(&mut desired);
     let resource_version = live.metadata().resource_version.clone().unwrap_or_default();
     Ok(Some(Write::Update {
         object: desired,
         resource_version,
     }))
+}
+
+/// Lets a CronJob lose a `serviceAccountName` that has left the spec. The API server has copied it to the
+/// deprecated field `serviceAccount`, and would restore it from there. This is no part of the fingerprint, so
+/// it causes no write of its own.
+fn clear_account(object: &mut Object) {
+    if object.kind() == Kind::CronJob
+        && let Some(pod) = object
+            .pod_template_mut()
+            .and_then(|template| template.spec.as_mut())
+        && pod.service_account_name.is_none()
+    {
+        pod.service_account = Some(String::new());
+    }
 }
 
 /// Whether the write of the desired object would keep the pod template of the live one.

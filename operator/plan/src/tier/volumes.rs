@@ -251,7 +251,7 @@ impl Volumes {
             && let Some(set) = self.with_old_size(observed)
         {
             // Without its dependants, the command can delete no volume.
-            let command = format!("kubectl delete statefulset/{set} --cascade=orphan");
+            let command = format!("kubectl delete statefulset/{set} --cascade=orphan --wait=false");
             let sentence = format!(
                 "the StatefulSet still asks for the earlier size: run `{command}`, and it is created again"
             );
@@ -262,7 +262,8 @@ impl Volumes {
         }
         let fix = match (self.with_old_values(observed), &self.wanted.class) {
             (Some((set, claim)), _) => {
-                let command = format!("kubectl delete statefulset/{set} pvc/{claim}");
+                // kubectl could wait for the end of the successors, which have the same names.
+                let command = format!("kubectl delete statefulset/{set} pvc/{claim} --wait=false");
                 let sentence = format!(
                     "the claim has no data yet, and its size and storage class cannot change: run `{command}`, and \
                      both are created again"

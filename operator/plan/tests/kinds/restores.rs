@@ -215,7 +215,7 @@ fn a_claim_for_backups_that_waits_with_an_earlier_class_has_a_command_as_its_fix
             .condition(ConditionType::DataProtected)
             .unwrap()
             .message;
-        let command = "`kubectl delete pvc/hold-pg-backup`";
+        let command = "`kubectl delete pvc/hold-pg-backup --wait=false`";
         assert_eq!(message.contains(command), has_command, "{message}");
     }
 }

@@ -270,6 +270,32 @@ fn standbys_leave_only_when_node_0_is_the_primary_again() {
 }
 
 #[test]
+fn the_account_of_patroni_stays_without_rights_while_the_template_names_it() {
+    let mut nodes = Nodes::settled(&json!({"postgres": {"standbys": 1}}));
+    nodes.change(&json!({}));
+    assert_eq!(
+        nodes.simulation.child(Kind::ServiceAccount, "hold-patroni"),
+        None
+    );
+
+    // A real API server has kept the name.
+    for object in &mut nodes.simulation.observed.children {
+        if let Object::StatefulSet(set) = object {
+            let pod = set.spec.as_mut().unwrap().template.spec.as_mut().unwrap();
+            pod.service_account_name = Some("hold-patroni".to_owned());
+        }
+    }
+    assert_eq!(nodes.settle(), [""; 0]);
+    assert!(
+        nodes
+            .simulation
+            .child(Kind::ServiceAccount, "hold-patroni")
+            .is_some()
+    );
+    assert_eq!(nodes.simulation.child(Kind::Role, "hold-patroni"), None);
+}
+
+#[test]
 fn a_database_that_is_created_again_without_standbys_gets_the_data_of_its_last_primary() {
     let mut nodes = Nodes::settled(&json!({"postgres": {"standbys": 1}}));
     nodes.leader = 1;

@@ -139,7 +139,7 @@ fn a_claim_that_waits_with_a_wrong_class_has_a_command_as_its_fix<K: Tier + Seri
         declare(&mut simulation, "storageClassName", corrected);
         assert!(written_claims(&mut simulation).is_empty());
         let message = wait_for_volumes(&mut simulation);
-        let command = format!("`kubectl delete statefulset/{set} pvc/data-{set}-0`");
+        let command = format!("`kubectl delete statefulset/{set} pvc/data-{set}-0 --wait=false`");
         assert!(message.contains(&command), "{message}");
     }
 }
@@ -165,7 +165,7 @@ fn a_size_that_no_volume_ever_had_can_be_lowered<K: Tier + Serialize>(
     let (_, message) = simulation.ready();
     assert!(
         message.contains(&format!(
-            "`kubectl delete statefulset/{set} --cascade=orphan`"
+            "`kubectl delete statefulset/{set} --cascade=orphan --wait=false`"
         )),
         "{message}"
     );
@@ -174,7 +174,10 @@ fn a_size_that_no_volume_ever_had_can_be_lowered<K: Tier + Serialize>(
     simulation.observed.refusals.clear();
     create_claims(&mut simulation, None, "Pending");
     let message = wait_for_volumes(&mut simulation);
-    assert!(message.contains(&format!("pvc/data-{set}-0`")), "{message}");
+    assert!(
+        message.contains(&format!("pvc/data-{set}-0 --wait=false`")),
+        "{message}"
+    );
 
     simulation.claims.clear();
     simulation

@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::{core::v1::Pod, rbac::v1::Role};
 use kube::{ResourceExt as _, api::EvictParams};
 use orlop_suites::{
     WAIT_MAX,
@@ -53,6 +53,14 @@ async fn settings_drains_and_the_removal_of_standbys_lose_no_write() -> Result<(
         manifest["spec"]["postgres"]["standbys"] = json!(0);
         namespace.apply(&manifest).await?;
         database.has_nodes(1).await?;
+        eventually(WAIT_MAX, "Patroni's rights are removed", async || {
+            let role = namespace.api::<Role>().get_opt("database-patroni").await?;
+            ensure!(role.is_none(), "they are there");
+            Ok(())
+        })
+        .await?;
+        // The remaining node must be able to get a new pod without them.
+        namespace.kubectl("delete pod database-0").await?;
         ledger.next_moment().await?;
         ledger.verify(&access).await?;
 

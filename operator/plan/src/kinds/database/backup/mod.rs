@@ -140,7 +140,7 @@ impl<'a> Backups<'a> {
         let Some((name, class)) = stale.filter(|_| cause.reason == Reason::VolumePending) else {
             return cause;
         };
-        let command = format!("kubectl delete pvc/{name}");
+        let command = format!("kubectl delete pvc/{name} --wait=false");
         let sentence = format!(
             "the claim has no data yet, and its storage class '{class}' cannot change: run `{command}`, \
              and it is created again"

@@ -193,6 +193,29 @@ fn shared_settings(pass: Pass<'_>) -> Value {
     })
 }
 
+/// The account without its rights, if a node without Patroni still names it.
+///
+/// The API server copies `serviceAccountName` to a deprecated field, and restores it from there when a later
+/// template omits it. So the node that stays when the standbys leave could get no new pod without the
+/// account. Clearing the name instead would restart the nodes that earlier versions have left in this state.
+pub(super) fn leftover_account(pass: Pass<'_>) -> Option<Object> {
+    let pod = pass
+        .stateful_set(0)?
+        .spec
+        .as_ref()?
+        .template
+        .spec
+        .as_ref()?;
+    (pod.service_account_name == Some(pass.names().scope())).then(|| account(pass))
+}
+
+fn account(pass: Pass<'_>) -> Object {
+    Object::from(ServiceAccount {
+        metadata: pass.tier.metadata(pass.names().scope()),
+        ..ServiceAccount::default()
+    })
+}
+
 /// The account of the nodes, its rights, and the budget for drains.
 pub(super) fn beside_nodes(pass: Pass<'_>) -> [Object; 4] {
     let (tier, names) = (pass.tier, pass.names());
@@ -229,10 +252,6 @@ pub(super) fn beside_nodes(pass: Pass<'_>) -> [Object; 4] {
             namespace: Some(tier.namespace.clone()),
         }]),
     };
-    let account = ServiceAccount {
-        metadata: metadata(),
-        ..ServiceAccount::default()
-    };
     let budget = PodDisruptionBudget {
         metadata: metadata(),
         spec: Some(pods::one_by_one(LabelSelector {
@@ -241,5 +260,5 @@ pub(super) fn beside_nodes(pass: Pass<'_>) -> [Object; 4] {
         })),
         status: None,
     };
-    [account.into(), rights.into(), binding.into(), budget.into()]
+    [account(pass), rights.into(), binding.into(), budget.into()]
 }

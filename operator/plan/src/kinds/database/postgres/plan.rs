@@ -110,6 +110,8 @@ fn writes(view: &View<'_>, builder: &Builder<'_>, runner: &Runner, turn: Option<
             ));
         }
         objects.extend(patroni::beside_nodes(pass));
+    } else {
+        objects.extend(patroni::leftover_account(pass));
     }
     objects.extend(builder.before_nodes(runner.start));
     objects.extend(builder.stateful_sets(runner).into_iter().map(Object::from));
