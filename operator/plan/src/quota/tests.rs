@@ -182,7 +182,11 @@ fn a_quota_that_requires_an_amount_is_solved_by_its_field() {
             "failed quota: compute: must specify limits.cpu,limits.memory",
             Some("set `resources.limits.cpu` and `resources.limits.memory`"),
         ),
-        ("exceeded quota: compute, requested: pods=1", None),
+        (
+            "exceeded quota: compute, requested: pods=1",
+            Some("raise the quota, or lower `replicas` or `resources`"),
+        ),
+        ("violates PodSecurity", None),
     ] {
         let sentence = fix(refusal).map(|fix| fix.sentence);
         assert_eq!(sentence.as_deref(), expected, "{refusal}");
@@ -265,5 +269,22 @@ fn sidecars_and_init_containers_need_room_too() {
     for (init, needed) in [("80m", "450m"), ("250m", "900m")] {
         let shortage = missing(&[("requests.cpu", "0", "0")], &pod(init)).unwrap();
         assert_eq!(shortage.needed, needed, "{init}");
+    }
+}
+
+#[test]
+fn an_exceeded_amount_is_lowered_in_its_own_field() {
+    for (requested, setting) in [
+        ("memory=1Gi", "resources.requests.memory"),
+        ("limits.cpu=2,limits.memory=1Gi", "resources.limits.cpu"),
+        (
+            "fast.storageclass.storage.k8s.io/requests.storage=2Gi",
+            "storage",
+        ),
+    ] {
+        let fix = fix(&format!(
+            "exceeded quota: all, requested: {requested}, used: none"
+        ));
+        assert_eq!(fix.unwrap().remedy.field.as_deref(), Some(setting));
     }
 }

@@ -158,7 +158,7 @@ fn settings_that_cannot_work_are_refused_with_their_field() {
         ),
         (
             with_api(&[json!({"ttl": "1m", "keys": ["$host\";"]})]),
-            "api.routes[r0].cdn.keys",
+            "apis[api].routes[r0].cdn.keys",
         ),
     ] {
         let message = refusal(&platform);

@@ -150,6 +150,7 @@ fn a_size_that_no_volume_ever_had_can_be_lowered<K: Tier + Serialize>(
     declare(&mut simulation, "storage", "900Gi");
     create_again(&mut simulation);
     let set = simulation.stateful_sets().remove(0);
+    simulation.set_pods(&json!({}));
     simulation.observed.pods.clear();
     simulation.observed.snapshots = orlop_plan::Snapshots::default();
     simulation.observed.refusals = vec![orlop_plan::Refusal {
@@ -157,7 +158,8 @@ fn a_size_that_no_volume_ever_had_can_be_lowered<K: Tier + Serialize>(
         message: "exceeded quota: disks, requested: requests.storage=900Gi, used: 0".to_owned(),
     }];
     simulation.pass();
-    assert!(simulation.ready().1.ends_with("lower `storage`"));
+    let (_, message) = simulation.ready();
+    assert!(message.ends_with("lower `storage`"), "{message}");
 
     declare(&mut simulation, "storage", "8Gi");
     simulation.pass();
