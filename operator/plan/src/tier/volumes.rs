@@ -265,8 +265,8 @@ impl Volumes {
                 // kubectl could wait for the end of the successors, which have the same names.
                 let command = format!("kubectl delete statefulset/{set} pvc/{claim} --wait=false");
                 let sentence = format!(
-                    "the claim has no data yet, and its size and storage class cannot change: run `{command}`, and \
-                     both are created again"
+                    "the claim has no data yet, and its size and storage class cannot change: run \
+                     `{command}`, and both are created again"
                 );
                 Fix::run([command], sentence)
             }
@@ -304,8 +304,9 @@ impl Volumes {
             let name = claim.metadata.name.as_deref()?;
             let (set, _ordinal) = name.split_once('-')?.1.rsplit_once('-')?;
             let storage = Storage::of(claim)?;
-            // A claim with a source is filled from a snapshot, which needs its size.
-            let has_source = claim.spec.as_ref()?.data_source_ref.is_some();
+            // A user may have created the claim for a snapshot or for an existing volume, with their size.
+            let spec = claim.spec.as_ref()?;
+            let has_source = spec.data_source_ref.is_some() || spec.volume_name.is_some();
             if self.is_too_large(&storage) && !has_source {
                 return Some((set, name));
             }

@@ -142,8 +142,8 @@ impl<'a> Backups<'a> {
         };
         let command = format!("kubectl delete pvc/{name} --wait=false");
         let sentence = format!(
-            "the claim has no data yet, and its storage class '{class}' cannot change: run `{command}`, \
-             and it is created again"
+            "the claim has no data yet, and its storage class '{class}' cannot change: to get the declared \
+             or the default class, run `{command}`"
         );
         cause.with_fix(Fix::run([command], sentence))
     }
