@@ -66,11 +66,15 @@ impl Args {
 struct Comparison {
     /// Programs that work during a measurement are optimised, because they share two cores.
     profile: Profile,
+    /// The only image that it needs beside the operator and the edge. `None` builds all, which takes long if
+    /// they are optimised.
+    image: Option<&'static str>,
     build: fn(&Layout, Progress) -> anyhow::Result<Vec<OsString>>,
 }
 
 const EDGE: Comparison = Comparison {
     profile: Profile::ReleaseOf("orlop-fixture-revision"),
+    image: None,
     build: |_, progress| {
         packages::ensure(&[("wrk", "/usr/bin/wrk")], progress)?;
         Ok(Vec::new())
@@ -80,6 +84,7 @@ const EDGE: Comparison = Comparison {
 /// Orlop's programs only wait during a failover, so they need no optimisation.
 const FAILOVER: Comparison = Comparison {
     profile: Profile::Dev,
+    image: None,
     build: |layout, progress| {
         const IMAGE: &str = "orlop.dev/cloudnative-pg:local";
         let (manager, manifest) = go::cloudnative_pg(layout, progress)?;
@@ -106,6 +111,7 @@ const FAILOVER: Comparison = Comparison {
 /// The scalers and the workers mostly wait, so they need no optimisation.
 const QUEUES: Comparison = Comparison {
     profile: Profile::Dev,
+    image: None,
     build: |layout, progress| {
         const IMAGE: &str = "orlop.dev/keda:local";
         let (operator, manifests) = go::keda(layout, progress)?;
@@ -121,6 +127,7 @@ const QUEUES: Comparison = Comparison {
 
 const RELEASE: Comparison = Comparison {
     profile: Profile::Release,
+    image: Some("orlop.dev/fixture-revision:1"),
     build: |layout, progress| {
         let (controller, definitions) = go::rollouts(layout, progress)?;
         Ok(vec![
@@ -169,8 +176,15 @@ fn compare(comparison: Comparison, args: &Args, rows: &Rows) -> anyhow::Result<(
     let root = workspace::root();
     let layout = Layout::of_this_checkout();
     let progress = Progress::new();
-    let Comparison { profile, build } = comparison;
-    up::with_smallest_example(profile)?;
+    let Comparison {
+        profile,
+        image,
+        build,
+    } = comparison;
+    match image {
+        Some(image) => up::with_images_of(image, profile)?,
+        None => up::with_smallest_example(profile)?,
+    }
     let built = progress.step("compile the benchmark", || {
         cargo::build(&root, &[(PROGRAM, PROGRAM)], profile)
     })?;
