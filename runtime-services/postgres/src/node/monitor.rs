@@ -145,9 +145,11 @@ impl Monitor {
     async fn follow(&mut self, node: &Node, reading: &Reading) -> bool {
         let is_down = reading.role == Role::Down;
         self.is_current = !is_down && (self.is_current || reading.is_caught_up);
-        // PostgreSQL also refuses connections while it replays its log, which can take long. Only a
-        // copy that was interrupted lacks this file.
-        let is_broken = is_down && !node.volume.data().join("global/pg_control").exists();
+        // PostgreSQL also refuses connections while it replays its log, which can take long. But a copy that
+        // was interrupted lacks the control file, and a removal that was interrupted can leave that file
+        // without the rest. Patroni would wait for an administrator in both cases.
+        let has_control = node.volume.data().join("global/pg_control").exists();
+        let is_broken = is_down && !(has_control && node.volume.has_data());
         let cluster = node.config.patroni.as_ref();
         let cluster = cluster.filter(|_| is_broken || reading.role == Role::Detached);
         let has_primary = match cluster {

@@ -1,12 +1,13 @@
 //! Faults of a database heal, or its status names their cause and their fix.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
+use orlop_contract::postgres::DATA_DIR;
 use orlop_crds::restore::RestorePhase;
 use orlop_suites::{
     TestNamespace, WAIT_MAX,
     database::{Ledger, SmallVolume},
     eventually, in_namespace,
-    process::Paused,
+    process::{self, Paused},
     readiness, ready_object, wait_for_reason,
 };
 use serde_json::json;
@@ -81,6 +82,32 @@ async fn a_standby_that_has_fallen_too_far_behind_gets_a_new_copy() -> Result<()
         database.has_quorum(1).await?;
         database.kill_primary(&ledger).await?;
         ledger.verify(&access).await.map(drop)
+    })
+    .await
+}
+
+/// Patroni removes the data after a rewind has failed, also if the end of its own pod was the cause.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes minutes: cargo xtask soak database"]
+async fn a_standby_that_has_ended_during_the_removal_of_its_data_gets_a_new_copy() -> Result<()> {
+    in_namespace("half-removed", async |namespace| {
+        let (database, ledger) = start(namespace, &manifest("database", 1, None)?).await?;
+        database.has_quorum(1).await?;
+        let standby = database
+            .pods("standby")
+            .await?
+            .pop()
+            .context("no standby")?;
+        let data = process::root(&standby)?.join(DATA_DIR.trim_start_matches('/'));
+        std::fs::remove_file(data.join("PG_VERSION"))?;
+        process::kill(&standby)?;
+        namespace.replace_killed(&standby).await?;
+
+        database.has_quorum(1).await?;
+        ledger
+            .verify(&database.access("read-uri").await?)
+            .await
+            .map(drop)
     })
     .await
 }
