@@ -1,6 +1,9 @@
 //! What all parts of the plan for a database with nodes read.
 
-use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod};
+use k8s_openapi::api::{
+    apps::v1::StatefulSet,
+    core::v1::{Pod, PodSpec},
+};
 use orlop_contract::postgres::SCOPE_LABEL;
 
 use super::{Names, validate::ValidatedPostgres};
@@ -54,6 +57,16 @@ impl<'a> Pass<'a> {
 
     pub(super) fn stateful_set(self, node: u8) -> Option<&'a StatefulSet> {
         self.observed.stateful_set(&self.names().node(node))
+    }
+
+    /// The pod that the StatefulSet of a node creates. The watched pods lack their spec.
+    pub(super) fn pod_spec(self, node: u8) -> Option<&'a PodSpec> {
+        self.stateful_set(node)?
+            .spec
+            .as_ref()?
+            .template
+            .spec
+            .as_ref()
     }
 
     pub(super) fn pod(self, node: u8) -> Option<&'a Pod> {

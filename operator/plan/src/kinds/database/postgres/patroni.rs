@@ -199,13 +199,7 @@ fn shared_settings(pass: Pass<'_>) -> Value {
 /// template omits it. So the node that stays when the standbys leave could get no new pod without the
 /// account. Clearing the name instead would restart the nodes that earlier versions have left in this state.
 pub(super) fn leftover_account(pass: Pass<'_>) -> Option<Object> {
-    let pod = pass
-        .stateful_set(0)?
-        .spec
-        .as_ref()?
-        .template
-        .spec
-        .as_ref()?;
+    let pod = pass.pod_spec(0)?;
     (pod.service_account_name == Some(pass.names().scope())).then(|| account(pass))
 }
 

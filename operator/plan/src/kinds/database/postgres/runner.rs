@@ -130,13 +130,7 @@ fn has_default_resources(pass: Pass<'_>) -> bool {
 
 /// Image of node 0, if its StatefulSet starts the agent.
 pub(super) fn agent_image(pass: Pass<'_>) -> Option<&str> {
-    let pod = pass
-        .stateful_set(0)?
-        .spec
-        .as_ref()?
-        .template
-        .spec
-        .as_ref()?;
+    let pod = pass.pod_spec(0)?;
     let mut containers = pod.containers.iter();
     let agent = containers.find(|it| it.env.iter().flatten().any(|it| it.name == CONFIG));
     agent?.image.as_deref()
