@@ -1,4 +1,7 @@
 //! What a store contains, and which timeline and which backup lead to a time.
+//!
+//! A Restore can bring the data of an unrelated database, and a second one can bring the old data back.
+//! pgBackRest starts a new part of the store each time, with a log of its own. Each part is a [`Catalog`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,6 +18,15 @@ pub(super) const DATABASE: &str = "database";
 pub(super) const REQUEST: &str = "request";
 pub(super) const RESTORE: &str = "restore";
 
+/// All parts of a store.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Catalogs {
+    /// The part to which the database writes.
+    pub(super) present: Catalog,
+    /// Newest first.
+    earlier: Vec<Catalog>,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Catalog {
     /// Identifier of the database. `None` for a store that was never used.
@@ -24,6 +36,8 @@ pub(super) struct Catalog {
     /// Oldest first.
     pub(super) backups: Vec<Backup>,
     pub(super) histories: BTreeMap<u32, History>,
+    /// When a Restore has replaced this database by another one. `None` for the present part.
+    pub(super) replaced_at: Option<Timestamp>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -51,21 +65,77 @@ impl Backup {
     }
 }
 
-impl Catalog {
-    /// `<namespace>/<name>` of the DatabaseTier that has made the backups.
-    pub(super) fn owner(&self) -> Option<&str> {
-        Some(self.backups.last()?.annotations.get(DATABASE)?)
+impl Catalogs {
+    /// `parts`: oldest first.
+    pub(super) fn new(mut parts: Vec<Catalog>) -> Self {
+        parts.reverse();
+        for index in 1..parts.len() {
+            let (later, part) = (&parts[..index], &parts[index]);
+            parts[index].replaced_at = part.first_restore_in(later);
+        }
+        let mut parts = parts.into_iter();
+        Self {
+            present: parts.next().unwrap_or_default(),
+            earlier: parts.collect(),
+        }
     }
 
-    /// The restores into that database, oldest first.
-    pub(super) fn restores(&self) -> BTreeSet<&Mark> {
-        let marks = self.histories.values().flat_map(|it| &it.restores);
-        let is_own = |mark: &&Mark| self.owner().is_some_and(|owner| mark.is_of(owner));
-        marks.filter(is_own).collect()
+    /// Newest first.
+    pub(super) fn parts(&self) -> impl DoubleEndedIterator<Item = &Catalog> {
+        [&self.present].into_iter().chain(&self.earlier)
+    }
+
+    /// Oldest first.
+    pub(super) fn backups(&self) -> impl Iterator<Item = &Backup> {
+        self.parts().rev().flat_map(|part| &part.backups)
+    }
+
+    /// `<namespace>/<name>` of the DatabaseTier that has made the backups.
+    pub(super) fn owner(&self) -> Option<&str> {
+        self.parts().find_map(Catalog::owner)
+    }
+
+    /// When the Restore with this key has run.
+    pub(super) fn time_of_restore(&self, key: &str) -> Option<Timestamp> {
+        let mut marks = self.parts().flat_map(Catalog::marks);
+        marks.find(|mark| mark.key == key).map(|mark| mark.at)
+    }
+
+    /// The part that was in use at this time.
+    pub(super) fn at(&self, time: Timestamp) -> &Catalog {
+        let mut oldest_first = self.parts().rev();
+        let in_use = oldest_first.find(|part| part.replaced_at.is_some_and(|end| time < end));
+        in_use.unwrap_or(&self.present)
     }
 
     pub(super) fn last_timeline(&self) -> u32 {
-        self.line_before(None).timeline
+        let timelines = self.parts().map(|part| part.present_line().timeline);
+        timelines.max().unwrap_or(1)
+    }
+}
+
+impl Catalog {
+    fn owner(&self) -> Option<&str> {
+        Some(self.backups.last()?.annotations.get(DATABASE)?)
+    }
+
+    fn marks(&self) -> impl Iterator<Item = &Mark> {
+        self.histories.values().flat_map(|it| &it.restores)
+    }
+
+    /// The restores into the database that has made the backups, oldest first.
+    fn restores(&self) -> BTreeSet<&Mark> {
+        let is_own = |mark: &&Mark| self.owner().is_some_and(|owner| mark.is_of(owner));
+        self.marks().filter(is_own).collect()
+    }
+
+    /// The time of the first restore after this part's last backup that only the `later` parts know.
+    fn first_restore_in(&self, later: &[Self]) -> Option<Timestamp> {
+        let (owner, last, known) = (self.owner()?, self.backups.last()?, self.restores());
+        let marks = later.iter().flat_map(Self::marks);
+        let new = marks.filter(|mark| mark.is_of(owner) && !known.contains(mark));
+        let times = new.map(|mark| mark.at);
+        times.filter(|time| *time > last.started_at).min()
     }
 
     /// The history that leads to the present state.
@@ -79,7 +149,8 @@ impl Catalog {
     /// lacks what happened between the target and the restore itself.
     pub(super) fn line_at(&self, time: Timestamp) -> (History, bool) {
         let next = self.restores().into_iter().find(|mark| mark.at > time);
-        (self.line_before(next), next.is_some())
+        let is_left = next.is_some() || self.replaced_at.is_some();
+        (self.line_before(next), is_left)
     }
 
     /// The present history, then those that restores have left, newest first.
@@ -158,6 +229,42 @@ mod tests {
             (line.timeline, is_left)
         });
         assert_eq!(found, [(2, true), (2, true), (4, false), (4, false)]);
+    }
+
+    #[test]
+    fn the_times_before_a_restore_from_another_database_stay_in_their_part_of_the_store() {
+        let part = |directory: &str, hour, timeline, history: &str| Catalog {
+            directory: directory.to_owned(),
+            backups: vec![Backup {
+                timeline,
+                started_at: at(hour),
+                annotations: [(DATABASE.to_owned(), "shop/db".to_owned())].into(),
+                ..Backup::default()
+            }],
+            histories: [(timeline, History::parse(timeline, history))].into(),
+            ..Catalog::default()
+        };
+        // The other database had a restore of its own at 2:00.
+        let foreign = format!(
+            "# orlop restore shop/other/own 2 {}\n# orlop restore shop/db/foreign 3 {}\n",
+            at(2),
+            at(4)
+        );
+        let undone = format!("{foreign}# orlop restore shop/db/undo 4 {}\n", at(7));
+        let catalogs = Catalogs::new(vec![
+            part("first", 1, 1, ""),
+            part("foreign", 5, 3, &foreign),
+            part("undone", 8, 4, &undone),
+        ]);
+        let found = [3, 4, 6, 7, 9].map(|hour| {
+            let part = catalogs.at(at(hour));
+            (&*part.directory, part.line_at(at(hour)).1)
+        });
+        let left = [("first", true), ("foreign", true), ("foreign", true)];
+        assert_eq!(found[..3], left);
+        assert_eq!(found[3..], [("undone", false); 2]);
+        assert_eq!(catalogs.last_timeline(), 4);
+        assert!(catalogs.backups().map(|it| it.timeline).eq([1, 3, 4]));
     }
 
     #[test]

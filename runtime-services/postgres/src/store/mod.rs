@@ -17,12 +17,12 @@ use orlop_contract::{
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use self::catalog::{Backup, Catalog};
+use self::catalog::{Backup, Catalogs};
 use crate::{history, http, pgbackrest, programs};
 
 #[derive(Debug, Default)]
 struct Store {
-    catalog: Mutex<Catalog>,
+    catalogs: Mutex<Catalogs>,
 }
 
 pub(crate) async fn run(config: StoreConfig, stop: CancellationToken) -> Result<()> {
@@ -47,12 +47,12 @@ impl Engine for Store {
     const PROGRAM: &'static str = crate::PROGRAM;
 
     async fn read(&self) -> Result<Content> {
-        let mut catalog = self.catalog.lock().await;
-        *catalog = repository::catalog(&catalog).await?;
+        let mut catalogs = self.catalogs.lock().await;
+        *catalogs = repository::catalogs(&catalogs).await?;
         Ok(Content {
-            backups: catalog.backups.iter().map(Backup::info).collect(),
-            until: search::until(&catalog).await?,
-            owner: catalog.owner().map(str::to_owned),
+            backups: catalogs.backups().map(Backup::info).collect(),
+            until: search::until(&catalogs.present).await?,
+            owner: catalogs.owner().map(str::to_owned),
         })
     }
 
@@ -74,12 +74,13 @@ impl Engine for Store {
         let Some(primary) = &primary(due.protected).await else {
             return Ok(false);
         };
-        let catalog = server.engine.catalog.lock().await.clone();
+        let catalogs = server.engine.catalogs.lock().await.clone();
+        let catalog = &catalogs.present;
         let is_same = catalog.system_id == primary.system_id;
         // Another database may use a store with backups only if a Restore has brought it here.
         let mut restores = primary.restores.iter();
         let is_restored = restores.any(|key| history::is_key_of(key, &due.protected.database));
-        if !server.may_write(!is_same && !is_restored && !catalog.backups.is_empty()) {
+        if !server.may_write(!is_same && !is_restored && catalogs.backups().next().is_some()) {
             return Ok(false);
         }
         if !is_same {
@@ -91,15 +92,15 @@ impl Engine for Store {
             return Ok(false);
         }
         let now = Timestamp::now();
-        if due.request.is_none() && !backups::is_due(&catalog, primary, due.schedule, now) {
+        if due.request.is_none() && !backups::is_due(catalog, primary, due.schedule, now) {
             return Ok(false);
         }
-        backups::make(&catalog, primary, due.protected, due.request).await?;
+        backups::make(catalog, primary, due.protected, due.request).await?;
         Ok(true)
     }
 
     async fn search(server: &Server<Self>, search: &Search) -> Result<Answer> {
-        let known = server.engine.catalog.lock().await.clone();
+        let known = server.engine.catalogs.lock().await.clone();
         let is_written = server.status.borrow().problem.is_none();
         let primary = server.config.protects.as_ref().filter(|_| is_written);
         search::run(search, &known, primary.map(|it| &*it.primary_host)).await

@@ -26,7 +26,7 @@ use tokio::{
     time::timeout,
 };
 
-use super::catalog::{Backup, Catalog};
+use super::catalog::{Backup, Catalog, Catalogs};
 use crate::{
     history::{self, History},
     pgbackrest::{self, Options, STANZA, option},
@@ -92,7 +92,7 @@ fn of_bucket(bucket: &Bucket) -> Result<Options> {
 }
 
 /// Reads the backups and the histories. `known` has histories that need not be read again.
-pub(super) async fn catalog(known: &Catalog) -> Result<Catalog> {
+pub(super) async fn catalogs(known: &Catalogs) -> Result<Catalogs> {
     let info = read(pgbackrest::command("info").arg("--output=json")).await?;
     // With a wrong passphrase, a message quotes the bytes that it has decrypted without escaping them.
     let info = String::from_utf8_lossy(&info).replace(char::is_control, " ");
@@ -100,30 +100,37 @@ pub(super) async fn catalog(known: &Catalog) -> Result<Catalog> {
     if let Some(failed) = info.repo.iter().find(|it| it.status.code == Status::FAILED) {
         bail!("{}", failed.status.message);
     }
-    // After a restore from another database, the store also has the backups of the earlier one.
-    let Some(database) = info.db.iter().max_by_key(|database| database.id) else {
-        return Ok(Catalog::default());
-    };
-    let backups = info.backup.into_iter();
-    let backups = backups.filter(|backup| backup.database.id == database.id);
-    let mut catalog = Catalog {
-        system_id: Some(database.system_id),
-        directory: format!("archive/{STANZA}/{}-{}", database.version, database.id),
-        backups: backups.map(backup).collect::<Result<_>>()?,
-        histories: BTreeMap::new(),
-    };
-    let names = list(&catalog.directory).await?;
+    let mut databases = info.db;
+    databases.sort_by_key(|database| database.id);
+    let mut parts = Vec::new();
+    for database in &databases {
+        let backups = info.backup.iter();
+        let backups = backups.filter(|backup| backup.database.id == database.id);
+        let directory = format!("archive/{STANZA}/{}-{}", database.version, database.id);
+        parts.push(Catalog {
+            system_id: Some(database.system_id),
+            backups: backups.map(backup).collect::<Result<_>>()?,
+            histories: histories(&directory, known).await?,
+            directory,
+            replaced_at: None,
+        });
+    }
+    Ok(Catalogs::new(parts))
+}
+
+async fn histories(directory: &str, known: &Catalogs) -> Result<BTreeMap<u32, History>> {
+    let known = known.parts().find(|part| part.directory == directory);
+    let (names, mut histories) = (list(directory).await?, BTreeMap::new());
     for timeline in names.iter().filter_map(|name| history::timeline_of(name)) {
-        let is_same = known.directory == catalog.directory;
-        let history = if let Some(history) = known.histories.get(&timeline).filter(|_| is_same) {
+        let history = if let Some(history) = known.and_then(|part| part.histories.get(&timeline)) {
             history.clone()
         } else {
-            let path = format!("{}/{}", catalog.directory, history::file_name(timeline));
+            let path = format!("{directory}/{}", history::file_name(timeline));
             History::parse(timeline, &String::from_utf8(get(&path).await?)?)
         };
-        catalog.histories.insert(timeline, history);
+        histories.insert(timeline, history);
     }
-    Ok(catalog)
+    Ok(histories)
 }
 
 /// The archived log along one history.
@@ -257,7 +264,7 @@ async fn read(command: &mut Command) -> Result<Vec<u8>> {
     Ok(output.context("the store does not answer")??.stdout)
 }
 
-fn backup(listed: Listed) -> Result<Backup> {
+fn backup(listed: &Listed) -> Result<Backup> {
     let first = Segment::parse(&listed.archive.start);
     Ok(Backup {
         is_full: listed.kind == "full",
@@ -268,8 +275,8 @@ fn backup(listed: Listed) -> Result<Backup> {
         // pgBackRest cuts off the fraction of the second.
         ended_at: Timestamp::from_second(listed.timestamp.stop + 1)?,
         bytes: listed.info.size,
-        annotations: listed.annotation,
-        label: listed.label,
+        annotations: listed.annotation.clone(),
+        label: listed.label.clone(),
     })
 }
 

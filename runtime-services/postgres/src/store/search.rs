@@ -14,7 +14,7 @@ use orlop_contract::{
 use tokio::time::{Instant, sleep};
 
 use super::{
-    catalog::{Backup, Catalog},
+    catalog::{Backup, Catalog, Catalogs},
     repository::{self, Log},
 };
 use crate::{
@@ -30,19 +30,16 @@ const FLUSH_PAUSE: Duration = Duration::from_millis(300);
 const CLOCK_SKEW_MAX: SignedDuration = SignedDuration::from_secs(5);
 
 /// `primary`: host of the database that writes to the store.
-pub(super) async fn run(search: &Search, known: &Catalog, primary: Option<&str>) -> Result<Answer> {
-    let mut catalog = repository::catalog(known).await?;
-    let restores = catalog.restores();
-    if let Some(mark) = restores
-        .iter()
-        .find(|it| Some(&it.key) == search.restore.as_ref())
-    {
-        return Ok(Answer::HasRun(mark.at));
+pub(super) async fn run(search: &Search, known: &Catalogs, primary: Option<&str>) -> Result<Answer> {
+    let mut catalogs = repository::catalogs(known).await?;
+    let restore = search.restore.as_ref();
+    if let Some(time) = restore.and_then(|key| catalogs.time_of_restore(key)) {
+        return Ok(Answer::HasRun(time));
     }
-    if catalog.backups.is_empty() {
+    if catalogs.backups().next().is_none() {
         return Ok(Answer::Unreachable("the store has no backup".to_owned()));
     }
-    let mut until = until(&catalog).await?;
+    let mut until = until(&catalogs.present).await?;
     let (needs_flush, wait) = match search.target {
         Target::Backup(_) => (false, SignedDuration::ZERO),
         Target::Time(time) => (Some(time) >= until, Timestamp::now().duration_until(time)),
@@ -50,16 +47,19 @@ pub(super) async fn run(search: &Search, known: &Catalog, primary: Option<&str>)
     };
     if let Some(primary) = primary.filter(|_| needs_flush && wait <= CLOCK_SKEW_MAX) {
         sleep(wait.try_into().unwrap_or_default()).await;
-        flush(primary, &mut catalog, &mut until).await?;
+        flush(primary, &mut catalogs, &mut until).await?;
     }
     let found = match &search.target {
-        Target::Latest => latest(&catalog).await?,
-        Target::Time(time) => at_time(&catalog, *time).await?,
-        Target::Backup(label) => at_backup(&catalog, label),
-        Target::Point(name) => at_point(&catalog, name).await?,
+        Target::Latest => latest(&catalogs.present).await?,
+        Target::Time(time) => at_time(catalogs.at(*time), *time).await?,
+        Target::Backup(label) => at_backup(&catalogs, label),
+        Target::Point(name) => at_point(&catalogs, name).await?,
     };
-    Ok(match (found, catalog.backups.first().zip(until)) {
-        (Ok(recovery), _) => Answer::Found(recovery),
+    Ok(match (found, catalogs.backups().next().zip(until)) {
+        (Ok(recovery), _) => Answer::Found(Recovery {
+            last_timeline: catalogs.last_timeline(),
+            ..recovery
+        }),
         (Err(cause), None) => Answer::Unreachable(cause),
         (Err(cause), Some((first, until))) => Answer::Unreachable(format!(
             "{cause}; the store reaches from {} to {until:.0}",
@@ -82,7 +82,7 @@ pub(super) async fn until(catalog: &Catalog) -> Result<Option<Timestamp>> {
 /// Has the primary archive its log up to now. Without a primary, the archive is all that there is.
 async fn flush(
     primary: &str,
-    catalog: &mut Catalog,
+    catalogs: &mut Catalogs,
     reached: &mut Option<Timestamp>,
 ) -> Result<()> {
     let flushed: Timestamp = match http::ask_agent(primary, FLUSH_PATH, Some(&())).await {
@@ -95,8 +95,8 @@ async fn flush(
     let deadline = Instant::now() + FLUSH_WAIT;
     loop {
         sleep(FLUSH_PAUSE).await;
-        *catalog = repository::catalog(catalog).await?;
-        *reached = until(catalog).await?;
+        *catalogs = repository::catalogs(catalogs).await?;
+        *reached = until(&catalogs.present).await?;
         if *reached >= Some(flushed) || Instant::now() > deadline {
             return Ok(());
         }
@@ -118,7 +118,7 @@ async fn latest(catalog: &Catalog) -> Result<Found> {
         ));
     }
     let end = log.last_commit().await?.map(|(position, _)| position);
-    Ok(Ok(recovery(catalog, backup, &line, end)))
+    Ok(Ok(recovery(backup, &line, end)))
 }
 
 async fn at_time(catalog: &Catalog, time: Timestamp) -> Result<Found> {
@@ -130,26 +130,28 @@ async fn at_time(catalog: &Catalog, time: Timestamp) -> Result<Found> {
     Ok(match log.last_commit().await? {
         Some((_, last)) if last > time => Ok(Recovery {
             time: Some(time.strftime("%F %T%.6f+00").to_string()),
-            ..recovery(catalog, backup, &line, None)
+            ..recovery(backup, &line, None)
         }),
         _ if log.has_gap => Err(format!(
             "a part of the archive before {time} is missing; the next backup is complete again"
         )),
         // Nothing has changed between the last commit and the restore that followed.
-        last if is_left => Ok(recovery(catalog, backup, &line, last.map(|it| it.0))),
+        last if is_left => Ok(recovery(backup, &line, last.map(|it| it.0))),
         _ => Err(format!("the archive ends before {time}")),
     })
 }
 
-fn at_backup(catalog: &Catalog, label: &str) -> Found {
-    let backup = catalog.backups.iter().find(|backup| backup.label == label);
+fn at_backup(catalogs: &Catalogs, label: &str) -> Found {
+    let backup = catalogs.backups().find(|backup| backup.label == label);
     let backup = backup.ok_or_else(|| format!("the store has no backup '{label}'"))?;
     let line = History::parse(backup.timeline, "");
-    Ok(recovery(catalog, backup, &line, None))
+    Ok(recovery(backup, &line, None))
 }
 
-async fn at_point(catalog: &Catalog, name: &str) -> Result<Found> {
-    for line in catalog.lines() {
+async fn at_point(catalogs: &Catalogs, name: &str) -> Result<Found> {
+    let lines = |part| Catalog::lines(part).into_iter().map(move |line| (part, line));
+    let lines: Vec<_> = catalogs.parts().flat_map(lines).collect();
+    for (catalog, line) in lines {
         let Some(oldest) = catalog.backups_on(&line).next() else {
             continue;
         };
@@ -165,23 +167,21 @@ async fn at_point(catalog: &Catalog, name: &str) -> Result<Found> {
             if let Some((position, ())) = log.last(is_named).await?
                 && let Some(backup) = catalog.backups_on(&line).rfind(|it| it.end <= position)
             {
-                return Ok(Ok(recovery(catalog, backup, &line, Some(position))));
+                return Ok(Ok(recovery(backup, &line, Some(position))));
             }
         }
     }
     Ok(Err(format!("the archive has no restore point '{name}'")))
 }
 
-fn recovery(catalog: &Catalog, backup: &Backup, line: &History, end: Option<Position>) -> Recovery {
+fn recovery(backup: &Backup, line: &History, end: Option<Position>) -> Recovery {
     Recovery {
         backup: backup.label.clone(),
         timeline: line.timeline,
-        time: None,
         // A replay cannot stop before the backup is consistent.
         position: end
             .filter(|end| *end >= backup.end)
             .map(|it| it.to_string()),
-        last_timeline: catalog.last_timeline(),
-        shards: None,
+        ..Recovery::default()
     }
 }
