@@ -123,8 +123,10 @@ async fn read_volume(volume: &Volume) -> Result<DataCopy> {
         format!("failed to read the log: {}", cause.trim())
     })?;
     let system_id = field("Database system identifier")?.parse()?;
+    let is_standby =
+        data.join("standby.signal").exists() && !volume.was_writer(system_id, history.timeline);
     Ok(DataCopy {
-        version: history.version(system_id, end, data.join("standby.signal").exists()),
+        version: history.version(system_id, end, is_standby),
         restores: history.restores,
         checkpoint: field("Time of latest checkpoint")?.to_owned(),
     })

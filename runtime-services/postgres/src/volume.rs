@@ -19,7 +19,7 @@ use std::{
 
 use anyhow::{Context as _, Result, bail};
 use jiff::Timestamp;
-use orlop_agent::files::{Usage, failed, list, remove};
+use orlop_agent::files::{Usage, failed, list, remove, write};
 use orlop_contract::postgres::{SET_ASIDE, VOLUME_DIR};
 use tokio::time::{Instant, sleep};
 
@@ -30,6 +30,8 @@ const RESTORED: &str = "pgdata.restored.";
 const BEFORE: &str = "pgdata.before.";
 /// Where Orlop 0.2.0 has set data aside.
 const OTHER: &str = "pgdata.other";
+/// File with the identifier of the database and the timeline on which this node was last the primary.
+const WRITER: &str = "primary.timeline";
 
 /// The processes of a pod that was deleted by force end within this time.
 const LOCK_WAIT: Duration = Duration::from_mins(1);
@@ -94,6 +96,19 @@ impl Volume {
 
     pub(crate) fn has_data(&self) -> bool {
         self.data().join("PG_VERSION").exists()
+    }
+
+    /// Records that this node is the primary on a timeline. The data does not show that for long: Patroni
+    /// turns a primary into a standby as soon as it loses its lock, also if no other node takes over.
+    pub(crate) fn record_writer(&self, system_id: u64, timeline: u32) -> Result<()> {
+        write(self.file(WRITER), &format!("{system_id} {timeline}"))
+    }
+
+    /// Whether [`Self::record_writer`] has recorded this timeline.
+    pub(crate) fn was_writer(&self, system_id: u64, timeline: u32) -> bool {
+        // Without a record, the data counts as that of a standby, which never leads by itself.
+        let record = fs::read_to_string(self.file(WRITER));
+        record.is_ok_and(|text| text == format!("{system_id} {timeline}"))
     }
 
     /// Makes the complete database in `directory` the result of the Restore `name`.

@@ -7,8 +7,8 @@ use jiff::Timestamp;
 use kube::api::{DeleteParams, Preconditions};
 use orlop_contract::postgres::DATA_DIR;
 use orlop_crds::{
-    Restore, RestoreSpec,
-    database_tier::OldData,
+    DatabaseTier, Restore, RestoreSpec,
+    database_tier::{OldData, Postgres},
     restore::{RestoreOrigin, RestorePhase, RestoreTarget},
 };
 use orlop_plan::{DatabaseNames, Images, Settings};
@@ -193,12 +193,12 @@ fn success(restore: &Target<Restore>, database: &Database) -> String {
 /// What a user can do with data that a Restore has replaced, or that a node has set aside.
 pub(super) fn choices(database: &Database, data: &OldData) -> [String; 2] {
     let (command, name) = (database.command("restore"), &data.restore);
-    let deletion = if data.is_set_aside() {
+    let namespace = &database.report.namespace;
+    let deletion = if let Some(claim) = removed_claim(database, data) {
+        format!("kubectl delete pvc -n {namespace} {claim}")
+    } else if data.is_set_aside() {
         // It has no Restore that could be confirmed.
-        let (namespace, pod) = (
-            &database.report.namespace,
-            DatabaseNames(database.name()).pod(data.node),
-        );
+        let pod = DatabaseNames(database.name()).pod(data.node);
         format!("kubectl exec -n {namespace} {pod} -- rm -r {DATA_DIR}.before.{name}")
     } else {
         format!("{command} --confirm {name}")
@@ -207,6 +207,13 @@ pub(super) fn choices(database: &Database, data: &OldData) -> [String; 2] {
         format!("to bring it back: {command} --undo {name}"),
         format!("to delete it:     {deletion}"),
     ]
+}
+
+/// The claim with this data, if its standby was removed. No pod can delete the data there.
+pub(super) fn removed_claim(database: &Database, data: &OldData) -> Option<String> {
+    let standbys = database.spec.postgres.as_ref()?.standbys;
+    let is_removed = i32::from(data.node) > standbys.unwrap_or(Postgres::DEFAULT_STANDBYS);
+    is_removed.then(|| DatabaseNames(database.name()).claim(data.node))
 }
 
 async fn confirm(name: &str, named: &Named, cluster: &Cluster) -> Result<(), Failure> {
@@ -220,9 +227,21 @@ async fn confirm(name: &str, named: &Named, cluster: &Cluster) -> Result<(), Fai
         let message = format!("{title} has not succeeded: `orlop why {name}` shows its state");
         return Err(Failure::Unfit(message));
     }
+    let databases = cluster.labelled(DatabaseTier::KIND, "").await?;
+    let mut databases = databases.iter().filter_map(DatabaseTier::target);
+    let claim = databases
+        .find(|found| found.name() == database)
+        .and_then(|found| {
+            let mut old_data = found.status.old_data.iter();
+            removed_claim(&found, old_data.find(|data| data.restore == name)?)
+        });
+    let effect = match claim {
+        Some(claim) => {
+            format!("its standby was removed, so delete the replaced data with the claim {claim}")
+        }
+        None => "the operator deletes the data that it has replaced".to_owned(),
+    };
     let patch = json!({"spec": {"confirmed": true}});
     restore.patch("spec.confirmed", patch, cluster).await?;
-    Ok(output::print(&format!(
-        "{title} is confirmed: the operator deletes the data that it has replaced\n"
-    ))?)
+    Ok(output::print(&format!("{title} is confirmed: {effect}\n"))?)
 }

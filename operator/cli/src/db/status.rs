@@ -211,6 +211,8 @@ fn facts(database: &Database, summary: &Summary<'_>) -> Vec<(&'static str, Strin
         let name = &data.restore;
         let state = if data.is_set_aside() {
             format!("{name} was on a node, and the primary may lack a part of it")
+        } else if restore::removed_claim(database, data).is_some() {
+            format!("from before Restore/{name} is on the volume of a removed standby")
         } else {
             format!("from before Restore/{name} waits for confirmation")
         };
@@ -253,7 +255,7 @@ mod tests {
                 "backup": {"last": "1F", "lastAt": "2026-01-02T00:00:00Z",
                     "reachableFrom": "2026-01-01T00:00:00Z"},
                 "restore": {"name": "back", "uid": "u", "step": "Ended", "node": 0},
-                "oldData": [{"restore": "back", "node": 0}],
+                "oldData": [{"restore": "back", "node": 0}, {"restore": "older", "node": 3}],
             },
         });
         let stored = StoredObject::from_value("DatabaseTier", value).unwrap();
@@ -290,6 +292,9 @@ protected    True: safe
 old data     from before Restore/back waits for confirmation
              to bring it back: orlop db restore shop-db -n test --undo back
              to delete it:     orlop db restore shop-db -n test --confirm back
+old data     from before Restore/older is on the volume of a removed standby
+             to bring it back: orlop db restore shop-db -n test --undo older
+             to delete it:     kubectl delete pvc -n test data-shop-db-pg3-0
 "
         );
     }

@@ -99,6 +99,8 @@ pub(crate) struct Volumes {
     recorded: Option<Storage>,
     /// The size of the spec, if it is smaller than that of the volumes.
     smaller: Option<Quantity>,
+    /// Claims of removed nodes. They are read, but neither changed nor compared with the spec.
+    removed: Vec<ObjectName>,
 }
 
 impl Volumes {
@@ -122,7 +124,13 @@ impl Volumes {
             smaller: size.filter(|size| size.units() < wanted.units()).cloned(),
             wanted: Storage::new(wanted, class),
             recorded,
+            removed: Vec::new(),
         }
+    }
+
+    /// Has these claims of removed nodes read in each pass, to learn whether they still exist.
+    pub(crate) fn with_removed(self, removed: Vec<ObjectName>) -> Self {
+        Self { removed, ..self }
     }
 
     /// The size that all volumes must reach.
@@ -159,9 +167,10 @@ impl Volumes {
         let is_reached = self.recorded.as_ref().is_some_and(|it| self.is_wanted(it));
         let has_wanted_templates = templates(observed).all(|template| self.is_wanted(&template));
         if is_reached && has_wanted_templates && self.smaller_before_start(observed).is_none() {
-            return Vec::new();
+            return self.removed.clone();
         }
-        pods.into_iter().map(|pod| Self::claim_of(&pod)).collect()
+        let claims = pods.into_iter().map(|pod| Self::claim_of(&pod));
+        claims.chain(self.removed.clone()).collect()
     }
 
     /// The smaller size of the spec, while no node has started. The larger one may be the reason, for example
@@ -203,19 +212,19 @@ impl Volumes {
                 }),
             })
         };
-        of_nodes(observed).filter_map(write).collect()
+        self.of_nodes(observed).filter_map(write).collect()
     }
 
     /// The values for the status: the wanted ones, unless a volume is smaller or has another class.
     /// So a size that the storage class refuses can be taken back, and so can one that no volume ever had.
     pub(crate) fn reached(&self, observed: &Observed) -> Storage {
-        let sizes = of_nodes(observed).filter_map(capacity);
+        let sizes = self.of_nodes(observed).filter_map(capacity);
         let smaller = sizes.filter(|size| size.units() < self.size().units());
-        let claims = of_nodes(observed).filter_map(Storage::of);
+        let claims = self.of_nodes(observed).filter_map(Storage::of);
         let mut classes = claims.map(|claim| claim.class);
         let mut wanted = self.wanted.clone();
         let unused = self.smaller_before_start(observed);
-        if let Some(size) = unused.filter(|_| of_nodes(observed).all(is_waiting)) {
+        if let Some(size) = unused.filter(|_| self.of_nodes(observed).all(is_waiting)) {
             wanted.size = size.clone();
         }
         let other = classes.find(|class| wanted.class.is_some() && *class != wanted.class);
@@ -299,7 +308,7 @@ impl Volumes {
 
     /// Names of a StatefulSet and of its claim, which waits with a class or a size that is no longer declared.
     fn with_old_values<'a>(&self, observed: &'a Observed) -> Option<(&'a str, &'a str)> {
-        let mut waiting = of_nodes(observed).filter(|claim| is_waiting(claim));
+        let mut waiting = self.of_nodes(observed).filter(|claim| is_waiting(claim));
         waiting.find_map(|claim| {
             let name = claim.metadata.name.as_deref()?;
             let (set, _ordinal) = name.split_once('-')?.1.rsplit_once('-')?;
@@ -318,6 +327,18 @@ impl Volumes {
         })
     }
 
+    /// The claim of a backup server has another size.
+    fn of_nodes<'a>(
+        &self,
+        observed: &'a Observed,
+    ) -> impl Iterator<Item = &'a PersistentVolumeClaim> {
+        observed.claims.iter().filter(|claim| {
+            let mut removed = self.removed.iter();
+            metadata::label(&claim.metadata, labels::ROLE) != Some(labels::BACKUP_ROLE)
+                && !removed.any(|name| claim.metadata.name.as_ref() == Some(&name.name))
+        })
+    }
+
     fn is_wanted(&self, storage: &Storage) -> bool {
         storage.size.units() == self.size().units() && storage.class == self.wanted.class
     }
@@ -328,13 +349,6 @@ impl Volumes {
 fn is_unbound(cause: &RootCause) -> bool {
     let names_class = |remedy: &Remedy| remedy.field.is_some();
     cause.reason == Reason::VolumePending && cause.remedy.as_deref().is_some_and(names_class)
-}
-
-/// The claim of a backup server has another size.
-fn of_nodes(observed: &Observed) -> impl Iterator<Item = &PersistentVolumeClaim> {
-    let claims = observed.claims.iter();
-    claims
-        .filter(|claim| metadata::label(&claim.metadata, labels::ROLE) != Some(labels::BACKUP_ROLE))
 }
 
 fn templates(observed: &Observed) -> impl Iterator<Item = Storage> {

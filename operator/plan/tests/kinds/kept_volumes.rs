@@ -151,6 +151,36 @@ fn a_spec_without_standbys_gets_the_data_of_node_1_before_that_node_leaves() {
 }
 
 #[test]
+fn the_status_names_the_data_of_a_removed_node_until_its_claim_is_deleted() {
+    let mut nodes = kept(0);
+    let contents = [Content::Empty, data(&[(1, 10)], true)];
+    first_after(&mut nodes, &contents);
+    nodes.annotate("sync", FIRST_NODE, Some("hold-0".to_owned()));
+    nodes.unready = vec![1];
+    assert_eq!(nodes.settle(), [""; 0], "node 1 has not compared its data");
+
+    let aside = NodeState {
+        old_data: vec!["set-aside-20261122-110000".to_owned()],
+        ..NodeState::default()
+    };
+    let now = nodes.simulation.now;
+    let mut old_data_after = |states: Vec<(u8, NodeState)>, claims| {
+        let reading = AgentsReading {
+            nodes: states.into_iter().collect(),
+            ..AgentsReading::default()
+        };
+        nodes.simulation.observed.snapshots.agents = Some(answer(reading, now));
+        nodes.simulation.claims.truncate(claims);
+        nodes.settle();
+        assert_eq!(nodes.simulation.stateful_sets(), ["hold"]);
+        nodes.simulation.plan().status.old_data.len()
+    };
+    assert_eq!(old_data_after(vec![(1, aside)], 2), 1);
+    assert_eq!(old_data_after(Vec::new(), 2), 1);
+    assert_eq!(old_data_after(Vec::new(), 1), 0);
+}
+
+#[test]
 fn the_claims_of_removed_standbys_and_of_other_databases_start_no_node() {
     let mut nodes = Nodes::settled(&json!({"postgres": {}}));
     nodes.simulation.claims = vec![claim(0, "hold"), claim(1, "hold")];

@@ -38,8 +38,11 @@ pub(super) async fn join(node: &Node, cluster: &Patroni) -> Result<bool> {
     loop {
         match api.record().await {
             Ok(record) if may_start(node, cluster, &record).await? => {
-                node.status
-                    .send_modify(|status| status.state.content = None);
+                // Both change at once, so the operator cannot miss data that was just set aside.
+                let old_data = node.volume.old_data()?;
+                node.status.send_modify(|status| {
+                    (status.state.content, status.state.old_data) = (None, old_data);
+                });
                 files::write(node.volume.file(JOINED_FILE), &record.uid)?;
                 return Ok(record.writer.is_none() && !record.has_database);
             }

@@ -55,6 +55,8 @@ struct Monitor {
     client: Option<Client>,
     /// The passwords with which this process has set up the database.
     set_up: Option<Passwords>,
+    /// The timeline for which the volume records this node as the primary.
+    recorded: Option<u32>,
     /// Whether the standby has caught up since it started or was last detached for too long.
     is_current: bool,
     /// Since when the standby gets no changes although a primary runs.
@@ -75,6 +77,7 @@ pub(super) async fn run(node: &Node) -> Result<Infallible> {
                 Reading::default()
             }
         };
+        monitor.record_writer(node, &reading);
         let is_ready = match reading.role {
             Role::Primary => monitor.set_up(node).await,
             _ => monitor.follow(node, &reading).await,
@@ -118,6 +121,19 @@ impl Monitor {
             is_caught_up: behind.is_some_and(|bytes| bytes <= CAUGHT_UP_BYTES),
             lag_bytes: serde_json::from_str(lags.unwrap_or("{}"))?,
         })
+    }
+
+    /// Only a primary reports a timeline. A full volume must not end the agent, so a failure is only logged.
+    fn record_writer(&mut self, node: &Node, reading: &Reading) {
+        let new = reading
+            .timeline
+            .filter(|_| reading.timeline != self.recorded);
+        if let Some((system_id, timeline)) = reading.system_id.zip(new) {
+            self.recorded = new;
+            if let Err(error) = node.volume.record_writer(system_id, timeline) {
+                tracing::warn!(error = format!("{error:#}"), "failed to record the role");
+            }
+        }
     }
 
     /// Returns whether the primary is ready for clients.

@@ -30,7 +30,11 @@ const FLUSH_PAUSE: Duration = Duration::from_millis(300);
 const CLOCK_SKEW_MAX: SignedDuration = SignedDuration::from_secs(5);
 
 /// `primary`: host of the database that writes to the store.
-pub(super) async fn run(search: &Search, known: &Catalogs, primary: Option<&str>) -> Result<Answer> {
+pub(super) async fn run(
+    search: &Search,
+    known: &Catalogs,
+    primary: Option<&str>,
+) -> Result<Answer> {
     let mut catalogs = repository::catalogs(known).await?;
     let restore = search.restore.as_ref();
     if let Some(time) = restore.and_then(|key| catalogs.time_of_restore(key)) {
@@ -149,7 +153,11 @@ fn at_backup(catalogs: &Catalogs, label: &str) -> Found {
 }
 
 async fn at_point(catalogs: &Catalogs, name: &str) -> Result<Found> {
-    let lines = |part| Catalog::lines(part).into_iter().map(move |line| (part, line));
+    let lines = |part| {
+        Catalog::lines(part)
+            .into_iter()
+            .map(move |line| (part, line))
+    };
     let lines: Vec<_> = catalogs.parts().flat_map(lines).collect();
     for (catalog, line) in lines {
         let Some(oldest) = catalog.backups_on(&line).next() else {

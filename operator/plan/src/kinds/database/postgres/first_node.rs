@@ -121,7 +121,7 @@ fn needs_comparison(pass: Pass<'_>, state: &State) -> bool {
 
 /// A claim that is not bound yet counts too, because it may be filled from a snapshot.
 fn has_claim(pass: Pass<'_>, node: u8) -> bool {
-    let name = Volumes::claim_of(&pass.names().pod(node)).name;
+    let name = pass.names().claim(node);
     pass.observed.claim(&name).is_some_and(|claim| {
         // The first node of a database `db-pg1` has the same claim as node 1 of `db`.
         let owner = metadata::label(&claim.metadata, labels::OWNER_NAME);

@@ -7,6 +7,7 @@ use crate::{
     kinds::database::agent::{Agent, LABEL_CHARS_MAX},
     names::{at_most, hash},
     program::bindings,
+    tier::Volumes,
 };
 
 /// The names that follow from that of a DatabaseTier.
@@ -26,6 +27,11 @@ impl Names<'_> {
     #[must_use]
     pub fn pod(self, index: u8) -> String {
         format!("{}-0", self.node(index))
+    }
+
+    #[must_use]
+    pub fn claim(self, index: u8) -> String {
+        Volumes::claim_of(&self.pod(index)).name
     }
 
     /// Numbers of all nodes that a database can have.

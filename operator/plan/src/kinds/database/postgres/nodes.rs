@@ -5,8 +5,10 @@
 
 use std::collections::BTreeSet;
 
+use orlop_contract::postgres::Content;
+
 use super::{first_node::FirstNode, pass::Pass, patroni::State, restoring::Stage};
-use crate::kube::restarts::Restarts;
+use crate::{kube::restarts::Restarts, protocols::agents::AgentsReading};
 
 #[derive(Clone, Debug)]
 pub(super) struct Layout {
@@ -32,6 +34,7 @@ impl Layout {
         state: &State,
         first: &FirstNode<'_>,
         restore: Stage<'_>,
+        reading: Option<&AgentsReading>,
     ) -> Self {
         let standbys = pass.postgres.standbys;
         let leader = state.leader.filter(|leader| pass.is_ready(*leader));
@@ -50,6 +53,10 @@ impl Layout {
                 nodes.extend(state.writer.iter().chain(&state.voters));
             }
         }
+        nodes.extend(
+            pass.existing()
+                .filter(|node| has_unreported_data(pass, *node, reading)),
+        );
         let mut others = pass.existing().chain(pass.with_pods()).chain(nodes.clone());
         let is_complete = leader == Some(0) && state.voters.is_empty();
         let may_be_plain = is_plain || state.writer.is_none() || is_complete;
@@ -96,4 +103,21 @@ impl Layout {
             None => (has_successor && is_outdated(&primary)).then_some(Turn::Switchover),
         }
     }
+}
+
+/// Whether the volume of a node may have data that the status must name before the node leaves. For example,
+/// the user has chosen another first node, and this one has not compared its data with that primary yet.
+fn has_unreported_data(pass: Pass<'_>, node: u8, reading: Option<&AgentsReading>) -> bool {
+    let Some(state) = reading.and_then(|reading| reading.nodes.get(&node)) else {
+        return false;
+    };
+    let is_recorded = |name: &String| {
+        let mut recorded = pass.postgres.recorded.old_data.iter();
+        recorded.any(|data| data.node == node && data.restore == *name)
+    };
+    let waits = matches!(
+        state.content,
+        Some(Content::Data { .. } | Content::Unreadable)
+    );
+    (waits && !pass.is_ready(node)) || !state.old_data.iter().all(is_recorded)
 }

@@ -37,7 +37,7 @@ pub(crate) fn plan(pass: Pass<'_>, now: Timestamp) -> Report<DatabaseTierStatus>
     let reading = snapshot.and_then(|snapshot| snapshot.recent(now));
     let (election, stage) = (State::of(pass), Stage::of(pass));
     let first = FirstNode::of(pass, &election, stage, reading);
-    let layout = Layout::of(pass, &election, &first, stage);
+    let layout = Layout::of(pass, &election, &first, stage, reading);
     let view = View {
         pass,
         state: &election,

@@ -15,7 +15,7 @@ use orlop_crds::{
 };
 use serde_json::json;
 
-use super::{pass::Pass, patroni, runner};
+use super::{Names, pass::Pass, patroni, runner};
 use crate::{
     Action, Kind, Object, ObjectName,
     kinds::database::{
@@ -170,6 +170,18 @@ pub(super) fn claim(pass: Pass<'_>) -> Option<ObjectName> {
     (record.step == RestoreStep::Replacing).then_some(claim)
 }
 
+/// The claims of removed standbys that have old data.
+pub(super) fn removed_claims(
+    database: &str,
+    standbys: u8,
+    old_data: &[OldData],
+) -> Vec<ObjectName> {
+    let removed = old_data.iter().filter(|data| data.node > standbys);
+    removed
+        .map(|data| Volumes::claim_of(&Names(database).pod(data.node)))
+        .collect()
+}
+
 /// The Job and its claim, when it is time to create them. Neither is changed afterwards.
 pub(super) fn objects(pass: Pass<'_>, image: &str) -> Vec<Object> {
     let (tier, postgres, names) = (pass.tier, pass.postgres, pass.names());
@@ -218,7 +230,8 @@ fn origin(pass: Pass<'_>, restore: &Restore) -> Option<(Origin, String)> {
     Some((origin, route.secret_name))
 }
 
-/// The replaced data on all volumes. A node that does not answer still has what was recorded.
+/// The replaced data on all volumes. A node that does not run still has what was recorded, and a removed one
+/// has it until its claim is deleted.
 pub(super) fn old_data(
     pass: Pass<'_>,
     record: Option<&RestoreRecord>,
@@ -226,18 +239,18 @@ pub(super) fn old_data(
 ) -> Vec<OldData> {
     let recorded = &pass.postgres.recorded;
     let states = reading.iter().flat_map(|reading| &reading.nodes);
-    let states: Vec<_> = states.filter(|(_, it)| it.role != Role::Down).collect();
-    let is_silent = |data: &&OldData| states.iter().all(|(node, _)| **node != data.node);
-    let mut all: Vec<_> = recorded
-        .old_data
-        .iter()
-        .filter(is_silent)
-        .cloned()
-        .collect();
-    for (node, state) in &states {
+    let running = states.clone().filter(|(_, state)| state.role != Role::Down);
+    let is_silent = |data: &&OldData| running.clone().all(|(node, _)| *node != data.node);
+    let has_volume = |data: &&OldData| {
+        let claim = pass.names().claim(data.node);
+        data.node <= pass.postgres.standbys || pass.observed.claim(&claim).is_some()
+    };
+    let kept = recorded.old_data.iter().filter(is_silent);
+    let mut all: Vec<_> = kept.filter(has_volume).cloned().collect();
+    for (node, state) in states {
         all.extend(state.old_data.iter().map(|restore| OldData {
             restore: restore.clone(),
-            node: **node,
+            node: *node,
             ..OldData::default()
         }));
     }

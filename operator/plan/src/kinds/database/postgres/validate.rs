@@ -9,7 +9,7 @@ use orlop_crds::{
     pod::{PodOptions, Resources},
 };
 
-use super::Names;
+use super::{Names, restoring};
 use crate::{
     Invalid, Settings,
     engine::validation,
@@ -123,6 +123,9 @@ pub(crate) fn validate(
     );
     let standbys = standbys.unwrap_or(Postgres::DEFAULT_STANDBYS);
     let standbys_max = Names::indices().last().unwrap_or_default();
+    let standbys = validation::bounded("spec.postgres.standbys", standbys, 0..=standbys_max)?;
+    let name = object.metadata.name.as_deref().unwrap_or_default();
+    let removed = restoring::removed_claims(name, standbys, &recorded.old_data);
     let pool_size = pooler.as_ref().map(|pooler| {
         let size = pooler.connections.unwrap_or(Pooler::DEFAULT_CONNECTIONS);
         validation::bounded("spec.postgres.pooler.connections", size, 1..=1000)
@@ -133,8 +136,8 @@ pub(crate) fn validate(
         images: images(image.as_ref(), fixed.map(|it| &it.image), settings)?,
         version,
         locale: declared_locale.as_deref().map(locale).transpose()?,
-        standbys: validation::bounded("spec.postgres.standbys", standbys, 0..=standbys_max)?,
-        volumes,
+        standbys,
+        volumes: volumes.with_removed(removed),
         resources: resources.clone(),
         pods: object.spec.pods.clone(),
         parameters: declared_parameters
