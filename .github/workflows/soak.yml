@@ -43,6 +43,7 @@ jobs:
         - environments
         - jobs
         - laptop
+        - lives
         - logs
         - manual
         - monitoring

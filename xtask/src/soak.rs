@@ -4,6 +4,7 @@ mod catalog;
 mod clusters;
 mod coverage;
 mod laptop;
+mod lives;
 mod status;
 mod variants;
 
@@ -11,7 +12,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 
-use self::catalog::{LIVE, Name, RESHARD, SIMULATOR, UPGRADE};
+use self::catalog::{LIVE, LIVES, Name, RESHARD, SIMULATOR, UPGRADE};
 pub(crate) use self::coverage::every_live_test_runs;
 pub(crate) use self::variants::is_variant;
 use crate::cargo::Profile;
@@ -40,11 +41,16 @@ pub(crate) struct Args {
     /// For clusters: only with this condition
     #[arg(long, value_name = "CONDITION", value_parser = clusters::CONDITIONS)]
     like: Option<String>,
+    #[command(flatten)]
+    lives: lives::Choice,
 }
 
 impl Args {
     /// The commits from which an upgrade starts, or the conditions of clusters. Other soaks have no cases.
     fn cases(&self) -> Result<Vec<&str>> {
+        if self.name != Some(Name::Lives) && self.lives != lives::Choice::default() {
+            return Err(misuse("only `lives` takes --engine, --seed and --steps"));
+        }
         match (self.name, self.from.as_deref(), self.like.as_deref()) {
             (Some(Name::Upgrade), Some(case), None) | (Some(Name::Clusters), None, Some(case)) => {
                 Ok(vec![case])
@@ -65,7 +71,7 @@ pub(crate) fn run_named(args: &Args) -> Result<()> {
     };
     let (root, cases) = (workspace::root(), args.cases()?);
     let mut this_run = status::run_of(name, &root);
-    if args.from.is_some() || args.like.is_some() {
+    if args.from.is_some() || args.like.is_some() || args.lives.engine.is_some() {
         // One case must not pass for the whole soak.
         this_run.file = "target/soak/one-case.jsonl".into();
     }
@@ -74,6 +80,7 @@ pub(crate) fn run_named(args: &Args) -> Result<()> {
         Kind::Cache => cache::soak(rows),
         Kind::Clusters => clusters::soak(&cases, rows),
         Kind::Laptop => laptop::soak(),
+        Kind::Lives => lives::soak(&args.lives, rows),
         Kind::Storefront => storefront::soak(rows),
         Kind::Tests(soak) => run(soak, "", rows, soak.prepare),
         Kind::Upgrade => upgrade(&cases, rows),
@@ -86,6 +93,7 @@ enum Kind {
     Cache,
     Clusters,
     Laptop,
+    Lives,
     Storefront,
     Tests(&'static Soak),
     Upgrade,
@@ -98,6 +106,7 @@ impl Kind {
             Self::Api | Self::Cache | Self::Laptop | Self::Storefront => None,
             Self::Tests(soak) => Some(soak),
             Self::Clusters => Some(&clusters::CLUSTERS),
+            Self::Lives => Some(&LIVES),
             Self::Upgrade => Some(&UPGRADE),
         }
     }

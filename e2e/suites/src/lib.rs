@@ -28,6 +28,7 @@ pub mod field_edits;
 mod http;
 mod job_ledger;
 mod job_queue;
+pub mod lives;
 mod load;
 mod local_operator;
 mod manifest;

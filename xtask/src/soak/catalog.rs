@@ -33,6 +33,8 @@ pub(super) enum Name {
     Jobs,
     /// The Dockerfile with buildah, and xtask for macOS
     Laptop,
+    /// Generated sequences of changes, losses and restores for each data service
+    Lives,
     /// Logs and traces, with the collector and OpenSearch
     Logs,
     /// The commands of the tutorial and of the guides
@@ -76,6 +78,7 @@ impl Name {
             Self::Environments => Kind::Tests(&ENVIRONMENTS),
             Self::Jobs => Kind::Tests(&JOBS),
             Self::Laptop => Kind::Laptop,
+            Self::Lives => Kind::Lives,
             Self::Logs => Kind::Tests(&LOGS),
             Self::Manual => Kind::Tests(&MANUAL),
             Self::Monitoring => Kind::Tests(&MONITORING),
@@ -180,6 +183,13 @@ const JOBS: Soak = Soak {
         ("ORLOP_TEST_OUTAGE_SECS", "10"),
     ],
     prepare: |layout, _| Ok(disruptions_of_broker(layout)),
+    ..LIVE
+};
+
+pub(super) const LIVES: Soak = Soak {
+    tests: &["lives::seeded::"],
+    // More would starve the engines on two cores. A life survives an operator that another one has killed.
+    at_once: 2,
     ..LIVE
 };
 

@@ -81,6 +81,11 @@ fn subject(name: Name) -> &'static str {
         Name::Environments => "operator/plan/src/kinds/environment operator/plan/src/isolation",
         Name::Jobs => "runtime-services/api runtime-services/worker",
         Name::Laptop => "Dockerfile runtime-services/images xtask/src",
+        Name::Lives => {
+            "e2e/suites/src/lives e2e/suites/tests/lives operator/plan/src/kinds/broker operator/plan/src/kinds/cache
+             operator/plan/src/kinds/database operator/plan/src/tier runtime-services/kafka
+             runtime-services/mongodb runtime-services/postgres"
+        }
         Name::Logs => "charts e2e/collector runtime-services/telemetry",
         Name::Manual => "docs/tutorial.md docs/guides operator/cli",
         Name::Monitoring => "charts operator/controller/src runtime-services/edge-metrics",

@@ -1,0 +1,284 @@
+//! Backups and restores in a life. `DataProtected` promises that a restore works, so each check tries one.
+
+use std::{
+    ops::Range,
+    time::{Duration, Instant},
+};
+
+use anyhow::{Context as _, Result, ensure};
+use jiff::{SignedDuration, Timestamp};
+use orlop_crds::{CommonStatus as _, ConditionType, restore::RestorePhase};
+use orlop_suites::{database::Database, eventually, lives::Ledger, ready_object};
+use serde_json::{Value, json};
+
+use crate::{
+    life::Life,
+    settling::{REACTION, patience},
+};
+
+/// MongoDB restores whole seconds, so a write from just before the target may be missing.
+const PRECISION: SignedDuration = SignedDuration::from_secs(2);
+/// A backup server reads its store every minute.
+const REPORT_WITHIN: Duration = Duration::from_secs(100);
+
+/// What the store of the backups must be able to bring back.
+#[derive(Default)]
+pub(crate) struct Store {
+    /// The writes that a Restore without a target must bring.
+    pub(crate) newest: Ledger,
+    /// Whether the volumes may have been destroyed since the last Restore.
+    pub(crate) may_be_needed: bool,
+    /// Numbers that the last Restore must have removed.
+    pub(crate) undone: Range<u64>,
+    /// Oldest first.
+    targets: Vec<Target>,
+    /// The last Restore, with the data that it has replaced.
+    replaced: Option<(String, Ledger)>,
+    /// Name of the Backup or of the Restore that has not ended yet.
+    backup: Option<String>,
+    restore: Option<(String, Target)>,
+}
+
+#[derive(Clone)]
+struct Target {
+    /// The fields of a Restore that leads there.
+    spec: Value,
+    ledger: Ledger,
+    /// The first number that was written after it, if that is known.
+    later: Option<u64>,
+}
+
+impl Life {
+    pub(crate) async fn back_up(&mut self) -> Result<()> {
+        self.need_backups().await?;
+        let name = format!("backup-{}", self.step);
+        let ledger = self
+            .witness
+            .book()
+            .await
+            .ledger
+            .before(Timestamp::now() - PRECISION);
+        self.namespace.apply(&self.backup_named(&name)).await?;
+        self.data.store.targets.push(Target {
+            spec: json!({"to": {"backup": name}}),
+            ledger,
+            later: None,
+        });
+        self.data.store.backup = Some(name);
+        Ok(())
+    }
+
+    pub(crate) async fn restore(&mut self, number: usize) -> Result<()> {
+        self.need_backups().await?;
+        let target = self.data.store.targets.iter().rev().cycle().nth(number);
+        self.begin_restore(target.context("no target is known")?.clone())
+            .await
+    }
+
+    /// Without replaced data, it makes a Restore first.
+    pub(crate) async fn undo(&mut self) -> Result<()> {
+        let (old_data, replaced) = (
+            self.database().status().await?.old_data,
+            &self.data.store.replaced,
+        );
+        if !old_data.iter().any(|data| {
+            replaced
+                .as_ref()
+                .is_some_and(|(name, _)| *name == data.restore)
+        }) {
+            self.restore(0).await?;
+            self.check().await?;
+        }
+        // A Restore that has failed is a finding, and has replaced nothing.
+        let Some((name, ledger)) = self.data.store.replaced.take() else {
+            return Ok(());
+        };
+        let spec = json!({"from": {"oldData": name}});
+        self.begin_restore(Target {
+            spec,
+            ledger,
+            later: None,
+        })
+        .await
+    }
+
+    async fn need_backups(&mut self) -> Result<()> {
+        if !self.manifest.has("backup") {
+            self.toggle("backup").await?;
+            self.check().await?;
+        }
+        Ok(())
+    }
+
+    async fn begin_restore(&mut self, target: Target) -> Result<()> {
+        let name = {
+            let mut book = self.witness.book().await;
+            book.is_paused = true;
+            format!("restore-{}-{}", self.step, book.next)
+        };
+        println!("  {name}: {}", target.spec);
+        self.database()
+            .request_restore(&name, target.spec.clone())
+            .await?;
+        self.data.store.restore = Some((name, target));
+        Ok(())
+    }
+
+    pub(crate) async fn finish_backup_or_restore(&mut self) -> Result<()> {
+        self.let_member_return().await?;
+        if let Some(name) = self.data.store.backup.take() {
+            ready_object(&self.namespace, &self.backup_named(&name), patience()?).await?;
+        }
+        let Some((name, target)) = self.data.store.restore.take() else {
+            return Ok(());
+        };
+        if self.has_succeeded(&name).await? {
+            let (mut book, store) = (self.witness.book().await, &mut self.data.store);
+            store.undone = target.later.unwrap_or(book.next)..book.next;
+            store.replaced = Some((name, std::mem::replace(&mut book.ledger, target.ledger)));
+            (store.newest, store.may_be_needed) = (Ledger::default(), false);
+        }
+        Ok(())
+    }
+
+    /// Waits until a Restore has ended. Any other end than a success is a finding.
+    async fn has_succeeded(&mut self, name: &str) -> Result<bool> {
+        let (phase, result) = eventually(patience()?, format!("{name} ends"), async || {
+            let status = self
+                .namespace
+                .api::<orlop_crds::Restore>()
+                .get(name)
+                .await?
+                .status
+                .unwrap_or_default();
+            let ended = status
+                .phase
+                .filter(|phase| *phase != RestorePhase::Accepted);
+            Ok((
+                ended.with_context(|| format!("{:?}", status.cause()))?,
+                status.result,
+            ))
+        })
+        .await?;
+        if phase != RestorePhase::Succeeded {
+            self.find(&format!(
+                "{name} is {phase:?}: {}",
+                result.unwrap_or_default()
+            ))
+            .await;
+            // A new database would wait for it.
+            self.namespace
+                .kubectl(&format!("delete restore {name}"))
+                .await?;
+        }
+        Ok(phase == RestorePhase::Succeeded)
+    }
+
+    /// Waits for `DataProtected`. Returns `false` after a fix, when the database must settle again.
+    pub(crate) async fn await_protection(&mut self) -> Result<bool> {
+        if !self.manifest.has("backup") {
+            return Ok(true);
+        }
+        if self.data.store.may_be_needed && self.lacks_stored_writes().await? {
+            let is_named = async || self.protection(|reason| reason == "DataConflict").await;
+            if let Err(error) =
+                eventually(REPORT_WITHIN, "DataProtected names the loss", is_named).await
+            {
+                self.find(&format!("{error:#}")).await;
+            }
+            self.data.is_loss_unreported = false;
+            let ledger = self.data.store.newest.clone();
+            self.begin_restore(Target {
+                spec: json!({}),
+                ledger,
+                later: None,
+            })
+            .await?;
+            self.finish_backup_or_restore().await?;
+            return Ok(false);
+        }
+        let began = Instant::now();
+        loop {
+            let is_true = async || self.protection(|reason| reason == "Available").await;
+            let Err(error) = eventually(REACTION, "DataProtected is true", is_true).await else {
+                return Ok(true);
+            };
+            // The condition has no remedy as data, so the life takes back what it has changed about the backups.
+            let is_starting = self.protection(|reason| reason == "Starting").await.is_ok();
+            if !is_starting && self.take_back("backup.").await? {
+                return Ok(false);
+            }
+            ensure!(
+                began.elapsed() < patience()?,
+                "a dead end: {}",
+                error.root_cause()
+            );
+        }
+    }
+
+    async fn lacks_stored_writes(&self) -> Result<bool> {
+        let content = self.witness.read(&self.manifest.tier()).await?;
+        let mut stored = self.data.store.newest.numbers();
+        Ok(stored.any(|number| !content.numbers.contains(&number)))
+    }
+
+    async fn protection(&self, has_reason: impl Fn(&str) -> bool) -> Result<()> {
+        let status = self.database().status().await?;
+        let condition = status
+            .condition(ConditionType::DataProtected)
+            .context("it is absent")?;
+        ensure!(
+            has_reason(&condition.reason),
+            "{}: {}",
+            condition.reason,
+            condition.message
+        );
+        Ok(())
+    }
+
+    /// Restores the newest state into a second database. The present time is a target for later steps then.
+    pub(crate) async fn try_restore(&mut self) -> Result<()> {
+        if !self.manifest.has("backup") {
+            return Ok(());
+        }
+        let (time, mut ledger, later) = {
+            let (book, time) = (self.witness.book().await, Timestamp::now());
+            (time, book.ledger.before(time - PRECISION), book.next)
+        };
+        let (name, section) = (format!("trial-{later}"), &self.engine.section);
+        let from = json!({"from": {"database": self.manifest.tier()}});
+        Database::of(&self.namespace, &name)
+            .request_restore(&name, from)
+            .await?;
+        let trial = json!({
+            "apiVersion": "orlop.dev/v1alpha1", "kind": "DatabaseTier", "metadata": {"name": name},
+            "spec": {section: self.engine.component[section], "deletion": "Delete"},
+        });
+        self.namespace.apply(&trial).await?;
+        if self.has_succeeded(&name).await? {
+            let content = self.witness.read(&name).await?;
+            self.compare(&mut ledger, &content, "a restore of the newest state")
+                .await;
+            let (spec, later) = (json!({"to": {"time": time}}), Some(later));
+            self.data.store.newest = ledger.clone();
+            self.data.store.targets.push(Target {
+                spec,
+                ledger,
+                later,
+            });
+        }
+        let delete = format!("delete databasetier,restore {name} --ignore-not-found");
+        self.namespace.kubectl(&delete).await.map(drop)
+    }
+
+    fn database(&self) -> Database {
+        Database::of(&self.namespace, &self.manifest.tier())
+    }
+
+    fn backup_named(&self, name: &str) -> Value {
+        json!({
+            "apiVersion": "orlop.dev/v1alpha1", "kind": "Backup", "metadata": {"name": name},
+            "spec": {"database": self.manifest.tier()},
+        })
+    }
+}

@@ -1,0 +1,35 @@
+//! Lives of the data services: generated sequences of operations, with the same checks after each one.
+//! [`orlop_suites::lives`] has the idea, and `docs/reference/lives.md` says how to run and to shorten a life.
+
+mod backups;
+mod checks;
+mod cluster;
+mod life;
+mod losses;
+mod manifests;
+mod seeded;
+mod settling;
+mod witness;
+
+use anyhow::Result;
+use orlop_suites::{in_namespace, lives::Step};
+
+use self::life::Life;
+
+#[tokio::test]
+async fn a_short_life_of_a_cache_loses_no_key() -> Result<()> {
+    let steps = r#"start:valkey.replicasPerShard=1 wrong:valkey.image="orlop.dev/absent:1" lose-volume:0 reapply"#;
+    live("replicated", &parse(steps)?).await
+}
+
+fn parse(steps: &str) -> Result<Vec<Step>> {
+    steps.split_whitespace().map(str::parse).collect()
+}
+
+async fn live(name: &str, steps: &[Step]) -> Result<()> {
+    in_namespace(&format!("life-{name}"), async |namespace| {
+        let life = Life::begin(namespace, name).await?;
+        Box::pin(life.live(steps)).await
+    })
+    .await
+}
