@@ -86,7 +86,7 @@ pub struct StoreStatus {
     /// Why the changes of a MongoDB have not reached the store for some time. The nodes of a PostgreSQL
     /// report that themselves.
     pub archive_failure: Option<String>,
-    /// Whether no backup of a MongoDB is known to lead to its present state, as after a restore.
+    /// Whether no backup is known to lead to the present state, as after a gap in the archive.
     pub awaits_backup: bool,
     /// Requested backups that wait or run.
     pub requested: Vec<String>,

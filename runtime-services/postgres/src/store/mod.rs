@@ -5,29 +5,42 @@ mod catalog;
 mod repository;
 mod search;
 
-use std::convert::Infallible;
+use std::{convert::Infallible, sync::OnceLock};
 
 use anyhow::Result;
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use orlop_agent::server::{Content, Due, Engine, Server};
 use orlop_contract::{
     backup::{Answer, Protected, STATUS_PATH, Search, StoreConfig, StoreProblem, StoreStatus},
-    postgres::{NodeState, NodeStatus, Role},
+    postgres::{FLUSH_PATH, NodeState, NodeStatus, Role},
 };
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use self::catalog::{Backup, Catalogs};
+use self::{
+    catalog::{Backup, Catalogs},
+    search::Reach,
+};
 use crate::{history, http, pgbackrest, programs};
 
 #[derive(Debug, Default)]
 struct Store {
     catalogs: Mutex<Catalogs>,
+    reach: Mutex<Reach>,
+    /// Time of a commit that the primary has made since this server started. Until the archive has it, the
+    /// store may only look complete: the database may have run without `backup` for a while.
+    probe: OnceLock<Timestamp>,
 }
+
+/// Time for which the store is read at each tick while the probe is on its way. It usually takes a second.
+const PROBE_WAIT: SignedDuration = SignedDuration::from_secs(30);
 
 pub(crate) async fn run(config: StoreConfig, stop: CancellationToken) -> Result<()> {
     repository::configure(&config)?;
     let server = Server::new(Store::default(), config);
+    server
+        .status
+        .send_modify(|status| status.awaits_backup = true);
     tokio::select! {
         () = stop.cancelled() => Ok(()),
         ended = server.run() => ended,
@@ -49,9 +62,11 @@ impl Engine for Store {
     async fn read(&self) -> Result<Content> {
         let mut catalogs = self.catalogs.lock().await;
         *catalogs = repository::catalogs(&catalogs).await?;
+        let reach = search::reach(&catalogs.present).await?;
+        *self.reach.lock().await = reach;
         Ok(Content {
             backups: catalogs.backups().map(Backup::info).collect(),
-            until: search::until(&catalogs.present).await?,
+            until: reach.until,
             owner: catalogs.owner().map(str::to_owned),
         })
     }
@@ -71,6 +86,12 @@ impl Engine for Store {
     }
 
     async fn back_up(server: &Server<Self>, due: Due<'_>) -> Result<bool> {
+        let reach = *server.engine.reach.lock().await;
+        let probe = server.engine.probe.get().copied();
+        let is_followed = probe.is_some() && reach.until >= probe;
+        server
+            .status
+            .send_modify(|status| status.awaits_backup = reach.has_gap || !is_followed);
         let Some(primary) = &primary(due.protected).await else {
             return Ok(false);
         };
@@ -92,7 +113,17 @@ impl Engine for Store {
             return Ok(false);
         }
         let now = Timestamp::now();
-        if due.request.is_none() && !backups::is_due(catalog, primary, due.schedule, now) {
+        if probe.is_none() {
+            let time = http::ask_agent(&due.protected.primary_host, FLUSH_PATH, Some(&())).await?;
+            server.engine.probe.get_or_init(|| time);
+        }
+        let is_due = due.request.is_some()
+            || reach.has_gap
+            || backups::is_due(catalog, primary, due.schedule, now);
+        if !is_due {
+            if !is_followed && probe.is_some_and(|sent| now.duration_since(sent) < PROBE_WAIT) {
+                server.read().await;
+            }
             return Ok(false);
         }
         backups::make(catalog, primary, due.protected, due.request).await?;

@@ -43,7 +43,7 @@ pub(super) async fn run(
     if catalogs.backups().next().is_none() {
         return Ok(Answer::Unreachable("the store has no backup".to_owned()));
     }
-    let mut until = until(&catalogs.present).await?;
+    let mut until = reach(&catalogs.present).await?.until;
     let (needs_flush, wait) = match search.target {
         Target::Backup(_) => (false, SignedDuration::ZERO),
         Target::Time(time) => (Some(time) >= until, Timestamp::now().duration_until(time)),
@@ -72,15 +72,26 @@ pub(super) async fn run(
     })
 }
 
-/// The newest time that a restore can reach.
-pub(super) async fn until(catalog: &Catalog) -> Result<Option<Timestamp>> {
+/// How far a restore of the present state comes.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Reach {
+    /// The newest time. `None` if no backup leads to the present state.
+    pub(super) until: Option<Timestamp>,
+    /// Whether the archive has later changes behind a missing part, which only a new backup makes usable.
+    pub(super) has_gap: bool,
+}
+
+pub(super) async fn reach(catalog: &Catalog) -> Result<Reach> {
     let line = catalog.present_line();
     let Some(backup) = catalog.backups_on(&line).next_back() else {
-        return Ok(None);
+        return Ok(Reach::default());
     };
     let log = Log::after(backup, &line, catalog).await?;
     let commit = log.last_commit().await?.map(|(_, time)| time);
-    Ok(commit.max(Some(backup.ended_at)))
+    Ok(Reach {
+        until: commit.max(Some(backup.ended_at)),
+        has_gap: log.has_gap,
+    })
 }
 
 /// Has the primary archive its log up to now. Without a primary, the archive is all that there is.
@@ -100,7 +111,7 @@ async fn flush(
     loop {
         sleep(FLUSH_PAUSE).await;
         *catalogs = repository::catalogs(catalogs).await?;
-        *reached = until(&catalogs.present).await?;
+        *reached = reach(&catalogs.present).await?.until;
         if *reached >= Some(flushed) || Instant::now() > deadline {
             return Ok(());
         }

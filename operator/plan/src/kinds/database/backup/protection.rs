@@ -60,9 +60,9 @@ impl<'a> Protection<'a> {
         let is_archived = |node: &NodeState| node.has_archive && !node.is_archive_late;
         let follows = match self.backups.agent {
             Agent::Postgres => self.primary.is_some_and(is_archived),
-            Agent::MongoDb => store.archive_failure.is_none() && !store.awaits_backup,
+            Agent::MongoDb => store.archive_failure.is_none(),
         };
-        let follows = follows && store.problem.is_none();
+        let follows = follows && store.problem.is_none() && !store.awaits_backup;
         Some(BackupsStatus {
             last: last.label.clone(),
             last_at: Time(last.ended_at),
@@ -134,6 +134,9 @@ impl<'a> Protection<'a> {
         }
         let message = match store.backups.first() {
             None => "the first backup is not complete yet",
+            Some(_) if self.primary.is_some_and(|node| !node.has_archive) => {
+                "the primary has not restarted with `backup` yet"
+            }
             Some(_) if store.awaits_backup => "no backup leads to the present state yet",
             Some(_) => return None,
         };
