@@ -193,3 +193,25 @@ fn the_claims_of_removed_standbys_and_of_other_databases_start_no_node() {
     new.simulation.claims = vec![claim(1, "hold-pg1")];
     assert_eq!(new.settle(), ["start 0"]);
 }
+
+#[test]
+fn a_standby_that_may_lack_the_last_writes_of_a_lost_primary_is_not_waited_for() {
+    for (voters, reason) in [("", Reason::DataConflict), ("hold-pg1-0", Reason::Starting)] {
+        let mut nodes = Nodes::settled(&json!({"postgres": {"standbys": 1}}));
+        nodes.unready = vec![0, 1];
+        nodes.annotate("leader", "leader", None);
+        nodes.annotate("sync", "sync_standby", Some(voters.to_owned()));
+        let state = |is_empty| NodeState {
+            is_empty,
+            ..NodeState::default()
+        };
+        let reading = AgentsReading {
+            nodes: [(0, state(true)), (1, state(false))].into(),
+            ..AgentsReading::default()
+        };
+        nodes.simulation.observed.snapshots.agents = Some(answer(reading, nodes.simulation.now));
+        nodes.settle();
+        let (found, message) = nodes.simulation.ready();
+        assert_eq!(found, reason, "{message}");
+    }
+}

@@ -168,20 +168,33 @@ impl View<'_> {
         )
     }
 
-    /// Patroni waits for ever for the data that its ConfigMaps describe.
+    /// Patroni waits for ever for the data that its ConfigMaps describe: that of the last primary, or that of
+    /// all its voters, of which any one may have confirmed the last commit.
     fn lost_volumes(&self) -> Option<RootCause> {
-        let (reading, scope) = (self.reading?, self.pass.names().scope());
-        let is_empty = |node| reading.nodes.get(node).is_some_and(|it| it.is_empty);
-        let is_lost = self.state.writer.is_some() && self.layout.nodes.iter().all(is_empty);
-        let detail = "the database has run before, but all its volumes are empty";
+        let (reading, state) = (self.reading?, self.state);
+        let is_empty = |node: &u8| reading.nodes.get(node).is_some_and(|it| it.is_empty);
+        let writer = state.writer.filter(|_| self.layout.has_patroni)?;
+        let lacks_voter = state.voters.is_empty() || state.voters.iter().any(is_empty);
+        let scope = self.pass.names().scope();
         let command = format!("kubectl delete configmap,pod -l {SCOPE_LABEL}={scope}");
-        let sentence = format!("create a Restore, or start without data by `{command}`");
-        (is_lost && self.layout.has_patroni).then(|| {
-            self.pass
-                .tier
-                .cause(Reason::DataConflict, detail)
-                .with_fix(Fix::run([command], sentence))
-        })
+        let (detail, sentence) = if self.layout.nodes.iter().all(is_empty) {
+            (
+                "the database has run before, but all its volumes are empty",
+                format!("create a Restore, or start without data by `{command}`"),
+            )
+        } else if is_empty(&writer) && lacks_voter && state.leader.is_none_or(|it| it == writer) {
+            (
+                "the volume of the primary is empty, and no other node is known to have all confirmed writes",
+                format!(
+                    "bring that volume back, or create a Restore; to give up the writes that the standbys lack, \
+                     run `{command}`, and then choose among their volumes"
+                ),
+            )
+        } else {
+            return None;
+        };
+        let cause = self.pass.tier.cause(Reason::DataConflict, detail);
+        Some(cause.with_fix(Fix::run([command], sentence)))
     }
 
     /// No node starts until it is known which volume has the newest data.
