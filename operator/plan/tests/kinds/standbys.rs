@@ -380,3 +380,24 @@ fn parameters_that_would_break_the_database_are_refused() {
         assert!(message.contains(name), "{message}");
     }
 }
+
+#[test]
+fn a_limit_that_patroni_cannot_apply_is_named_and_stops_no_node() {
+    for (value, is_passed_on) in [("20", true), ("500000", false)] {
+        let parameters = json!({"max_connections": value});
+        let mut nodes = Nodes::new(&json!({"postgres": {"standbys": 1, "parameters": parameters}}));
+        nodes.settle();
+        let cause = nodes.simulation.plan().status.cause.unwrap();
+        assert!(cause.detail.contains("'max_connections'"), "{cause}");
+        assert_eq!(
+            cause.remedy.unwrap().field.unwrap(),
+            "spec.postgres.parameters"
+        );
+        let settings = nodes.annotate("config", "config", None).unwrap();
+        assert_eq!(
+            settings.contains(&format!("\"{value}\"")),
+            is_passed_on,
+            "{settings}"
+        );
+    }
+}

@@ -1,13 +1,14 @@
 //! PostgreSQL's configuration: the operator's file, the user's parameters, and what the agent needs.
 
-use std::path::Path;
+use std::{fs::DirBuilder, os::unix::fs::DirBuilderExt as _, path::Path};
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use orlop_agent::files;
 use orlop_contract::{
     backup::KEYS_DIR,
     postgres::{CERTIFICATE, CONFIG_DIR, PRIVATE_KEY},
 };
+use tokio::process::Command;
 
 use super::Node;
 use crate::{pgbackrest::STANZA, programs};
@@ -30,7 +31,11 @@ pub(super) async fn write(node: &Node) -> Result<()> {
     for (name, value) in &node.config.parameters {
         let longer = text.clone() + &line(name, value);
         files::write(FILE, &longer)?;
-        match refusal(&data).await? {
+        let mut cause = refusal(reading(&data)).await?;
+        if cause.is_none() && name.starts_with("huge_page") {
+            cause = refusal(allocation()?).await?;
+        }
+        match cause {
             None => text = longer,
             Some(cause) => node.reject("parameters", format!("the parameter '{name}': {cause}")),
         }
@@ -38,19 +43,35 @@ pub(super) async fn write(node: &Node) -> Result<()> {
     files::write(FILE, &text)
 }
 
-/// Why PostgreSQL would not start with [`FILE`].
-async fn refusal(data: &Path) -> Result<Option<String>> {
+/// A command that only reads [`FILE`].
+fn reading(data: &Path) -> Command {
     // To compute the first setting, PostgreSQL also loads the libraries. It needs a database for
     // that, which a new standby does not have yet.
-    let mut check = if data.join("global/pg_control").exists() {
-        let mut check = programs::postgres(data, FILE);
-        check.args(["-C", "shared_memory_size"]);
-        check
+    let (data, setting) = if data.join("global/pg_control").exists() {
+        (data, "shared_memory_size")
     } else {
-        let mut check = programs::postgres(Path::new("/tmp"), FILE);
-        check.args(["-C", "port"]);
-        check
+        (Path::new("/tmp"), "port")
     };
+    let mut check = programs::postgres(data, FILE);
+    check.args(["-C", setting]);
+    check
+}
+
+/// A command that allocates the shared memory, as `initdb` does to try its settings. Only that shows whether
+/// the pod has huge pages.
+fn allocation() -> Result<Command> {
+    let directory = Path::new("/tmp/allocation");
+    files::remove(directory)?;
+    let created = DirBuilder::new().mode(0o700).create(directory);
+    created.with_context(|| files::failed("create", directory))?;
+    let mut check = programs::command("postgres");
+    check.args(["--check", "-D"]).arg(directory);
+    check.args(["-c", &format!("config_file={FILE}")]);
+    Ok(check)
+}
+
+/// Why PostgreSQL would not start with [`FILE`].
+async fn refusal(mut check: Command) -> Result<Option<String>> {
     let output = programs::output(&mut check).await?;
     let log = String::from_utf8_lossy(&output.stderr);
     // A last line only says that the file contains errors.

@@ -20,6 +20,7 @@ mod plan;
 mod restoring;
 mod runner;
 mod settings;
+mod shared_parameters;
 mod status;
 mod validate;
 

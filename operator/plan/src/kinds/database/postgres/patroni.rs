@@ -19,7 +19,7 @@ use k8s_openapi::{
 use orlop_contract::postgres::{FIRST_NODE, SCOPE_LABEL};
 use serde_json::{Value, json};
 
-use super::{Names, pass::Pass, settings};
+use super::{Names, pass::Pass, settings, shared_parameters};
 use crate::{
     Kind, Object,
     kube::{labels, metadata, pod_status, pods, stable::whole_second},
@@ -32,19 +32,6 @@ const LEADER: &str = "leader";
 const SYNC: &str = "sync";
 const FAILOVER: &str = "failover";
 const CONFIG_MAPS: [&str; 4] = [CONFIG, LEADER, SYNC, FAILOVER];
-
-/// Parameters that Patroni takes only from the settings that all nodes share.
-const SHARED_PARAMETERS: [&str; 9] = [
-    "max_connections",
-    "max_locks_per_transaction",
-    "max_prepared_transactions",
-    "max_replication_slots",
-    "max_wal_senders",
-    "max_worker_processes",
-    "track_commit_timestamp",
-    "wal_keep_size",
-    "wal_level",
-];
 
 /// What Patroni's ConfigMaps say.
 #[derive(Clone, Debug, Default)]
@@ -175,10 +162,8 @@ fn shared_settings(pass: Pass<'_>) -> Value {
         "wal_keep_size": "64MB",
         "wal_level": "replica",
     });
-    for name in SHARED_PARAMETERS {
-        if let Some(value) = pass.postgres.parameters.get(name) {
-            parameters[name] = json!(value);
-        }
+    for (name, value) in shared_parameters::for_patroni(&pass.postgres.parameters) {
+        parameters[name] = json!(value);
     }
     json!({
         "ttl": 20,

@@ -18,6 +18,7 @@ use super::{
     pass::Pass,
     patroni::State,
     restoring::Stage,
+    shared_parameters,
 };
 use crate::{
     Kind, ObjectName, Readiness,
@@ -125,13 +126,17 @@ impl View<'_> {
     }
 
     fn rejected_setting(&self) -> Option<RootCause> {
-        let node = self.states().find(|node| !node.rejected.is_empty())?;
-        let detail = format!(
-            "PostgreSQL runs without {}",
-            diagnosis::quoted(node.rejected.first()?)
-        );
+        let of_patroni = shared_parameters::rejected(&self.pass.postgres.parameters);
+        let of_patroni = of_patroni.filter(|_| self.layout.has_patroni);
+        let (sentence, field) = match &of_patroni {
+            Some(sentence) => (sentence, Some("parameters")),
+            None => self
+                .states()
+                .find_map(|node| Some((node.rejected.first()?, node.rejected_field.as_deref())))?,
+        };
+        let detail = format!("PostgreSQL runs without {}", diagnosis::quoted(sentence));
         let cause = self.pass.tier.cause(Reason::InvalidSpec, detail);
-        let field = match &node.rejected_field {
+        let field = match field {
             Some(field) => format!("spec.postgres.{field}"),
             None => "spec.postgres".to_owned(),
         };
