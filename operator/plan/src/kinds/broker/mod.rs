@@ -55,6 +55,9 @@ impl Reconcile for BrokerTier {
             }
             (Hosting::Own(_), Engine::Kafka(_)) => (),
         }
+        if matches!(broker.engine, Engine::Kafka(_)) {
+            secrets.push(kafka::agent::name(&broker.tier.name));
+        }
         let claims = broker.nodes().map(|nodes| nodes.claims(observed));
         [ObjectName::secrets(secrets), claims.unwrap_or_default()].concat()
     }

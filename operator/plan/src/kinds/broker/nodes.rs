@@ -5,7 +5,9 @@ use orlop_crds::broker_tier::EffectiveBroker;
 
 use crate::{
     Observed, Writes,
+    kube::labels,
     tier::{
+        Credentials,
         nodes::{self, NODES_MAX, Nodes},
         restarts,
     },
@@ -20,13 +22,23 @@ pub(super) fn host(broker: &str, index: u8, namespace: &str, cluster_domain: &st
     nodes::host(broker, &set, namespace, cluster_domain)
 }
 
+/// Fingerprint of the credentials in the pod template of a node.
+fn started_with(set: &StatefulSet) -> Option<&String> {
+    let pod = set.spec.as_ref()?.template.metadata.as_ref()?;
+    pod.annotations.as_ref()?.get(labels::CONFIG)
+}
+
 impl Nodes {
     /// Keeps only those writes that restart no ready node, except for one if `may_stop_one`. Returns
     /// whether a node still has to restart or is restarting.
+    ///
+    /// After the loss of their Secret, all nodes restart at once. One with new credentials could not join the
+    /// others, so the next one would never get its turn.
     pub(super) fn restart_one(
         &self,
         writes: &mut Writes,
         may_stop_one: bool,
+        credentials: &Credentials,
         observed: &Observed,
     ) -> bool {
         let restarts = restarts::of(writes, observed);
@@ -37,7 +49,11 @@ impl Nodes {
         let pods = (0..NODES_MAX).rev().map(|it| self.pod_name(it));
         let mut outdated = pods.filter(|pod| restarts.outdated.contains(pod));
         let next = outdated.next().filter(|_| is_calm || is_alone);
-        restarts::delay(writes, next.as_deref(), observed);
+        let fingerprint = credentials.fingerprint();
+        let mut started_with = observed.stateful_sets().filter_map(started_with);
+        if started_with.all(|earlier| *earlier == fingerprint) {
+            restarts::delay(writes, next.as_deref(), observed);
+        }
         let is_replacing = |set: &StatefulSet| {
             set.status.as_ref().is_none_or(|status| {
                 status.observed_generation < set.metadata.generation

@@ -177,3 +177,22 @@ fn the_engine_and_the_number_of_nodes_cannot_change() {
         assert_eq!(simulation.plan().writes, []);
     }
 }
+
+#[test]
+fn all_nodes_restart_at_once_after_the_loss_of_their_secret() {
+    let (mut simulation, _) = settled();
+    let children = &mut simulation.observed.children;
+    children.retain(|object| object.name().name != "hold-auth");
+    simulation.observed.entropy = orlop_plan::Entropy::new([9; 32]);
+    let targets = simulation
+        .plan()
+        .writes
+        .into_iter()
+        .map(|write| write.target());
+    assert_eq!(
+        targets
+            .filter(|name| name.kind == Kind::StatefulSet)
+            .count(),
+        3
+    );
+}

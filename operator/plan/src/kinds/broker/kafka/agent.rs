@@ -4,7 +4,7 @@
 use k8s_openapi::{
     api::{
         apps::v1::{Deployment, DeploymentSpec},
-        core::v1::{Container, ContainerPort, PodSpec, PodTemplateSpec, SecurityContext},
+        core::v1::{Container, ContainerPort, PodSpec, PodTemplateSpec, Secret, SecurityContext},
     },
     apimachinery::pkg::apis::meta::v1::LabelSelector,
 };
@@ -16,21 +16,30 @@ use orlop_crds::{
 
 use crate::{
     Object,
-    kinds::broker::{auth_name, validate::ValidatedBroker},
+    kinds::broker::validate::ValidatedBroker,
     kube::{labels, pods},
     program::bindings,
-    tier,
+    tier::{self, credentials},
 };
 
 const PORT_NAME: &str = "agent";
 
-/// Name of the Deployment and of the Service.
-pub(super) fn name(broker: &str) -> String {
+/// Name of the Deployment, of the Service and of the Secret.
+pub(crate) fn name(broker: &str) -> String {
     format!("{broker}-mq-agent")
 }
 
-/// The Service and the Deployment. `config` changes with the credentials, which a pod reads at its start.
-pub(super) fn objects(broker: &ValidatedBroker, image: &str, config: String) -> [Object; 2] {
+/// `config` changes with the credentials, which a pod reads at its start.
+///
+/// The token has a Secret of its own. A kubelet keeps an immutable Secret as long as one of its pods refers to
+/// it, also after it was deleted and created again. So an agent that still runs would give a restarted node the
+/// old passwords of `<broker>-auth`.
+pub(super) fn objects(
+    broker: &ValidatedBroker,
+    image: &str,
+    token: &str,
+    config: String,
+) -> [Object; 3] {
     let (tier, name) = (&broker.tier, name(&broker.tier.name));
     let role = (labels::ROLE.to_owned(), AGENT_ROLE.to_owned());
     let (mut selector, mut pod_labels) = (tier.selector(), tier.labels());
@@ -71,8 +80,14 @@ pub(super) fn objects(broker: &ValidatedBroker, image: &str, config: String) -> 
         }),
         status: None,
     };
+    let secret = Secret {
+        metadata: tier.metadata(name.clone()),
+        type_: Some("Opaque".to_owned()),
+        data: Some(credentials::bytes([(TOKEN_KEY, token.to_owned())])),
+        ..Secret::default()
+    };
     let service = tier::service(tier, name, Some(AGENT_ROLE), &[(PORT_NAME, AGENT_PORT)]);
-    [service.into(), deployment.into()]
+    [secret.into(), service.into(), deployment.into()]
 }
 
 fn container(
@@ -81,7 +96,7 @@ fn container(
     pod_labels: &std::collections::BTreeMap<String, String>,
 ) -> Container {
     let name = &broker.tier.name;
-    let token = pods::from_secret(TOKEN_VARIABLE, &auth_name(name), TOKEN_KEY, true);
+    let token = pods::from_secret(TOKEN_VARIABLE, &self::name(name), TOKEN_KEY, true);
     let amounts = |cpu: Option<&str>, memory: &str| Amounts {
         cpu: cpu.map(Quantity::new),
         memory: Some(Quantity::new(memory)),

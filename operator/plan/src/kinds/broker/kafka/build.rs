@@ -39,18 +39,44 @@ const MEBI: u64 = 1 << 20;
 
 /// Prepares an empty volume, and starts Kafka. It calls Java directly, because the scripts of the
 /// official image write to its file system. Java would keep the address of a restarted node for 30 s.
+///
+/// The clients' password is part of Kafka's data. If the Secrets were lost, the node sets the new one as soon as
+/// it runs. It notices that by the start of its own password, which is generated together with the other one.
 const START: &str = r#"set -eu
 options="-cp /opt/kafka/libs/* -Dlog4j2.configurationFile=$CONFIG/log4j2.properties"
 set -f
+marker="${DATA%/*}/credentials" present="${NODE_PASSWORD%"${NODE_PASSWORD#??????}"}" earlier=
+[ ! -e "$marker" ] || read -r earlier < "$marker" || true
+set_password() {
+  java $options -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx48m "$tool" \
+    --bootstrap-server localhost:9094 --command-config "$CONFIG/node.properties" --alter \
+    --entity-type users --entity-name "$CLIENT_USER" --add-config "$1=[password=$CLIENT_PASSWORD]" > /dev/null
+}
 if [ ! -e "$DATA/meta.properties" ]; then
   java $options -XX:TieredStopAtLevel=1 kafka.tools.StorageTool format \
     --config "$CONFIG/server.properties" --cluster-id="$CLUSTER_ID" \
     --add-scram "SCRAM-SHA-512=[name=$CLIENT_USER,password=$CLIENT_PASSWORD]" \
     --add-scram "SCRAM-SHA-256=[name=$CLIENT_USER,password=$CLIENT_PASSWORD]" > /dev/null
+  echo "$present" > "$marker"
+elif [ "$earlier" != "$present" ]; then
+  # An attempt waits up to a minute for the node. The tool has the second name in older versions of Kafka.
+  for attempt in 1 2 3 4 5 6 7 8 9 10; do
+    for tool in org.apache.kafka.tools.ConfigCommand kafka.admin.ConfigCommand; do
+      set_password SCRAM-SHA-256 && set_password SCRAM-SHA-512 && echo "$present" > "$marker" && break 2
+    done
+  done &
 fi
 exec java $options "-Xmx$HEAP" -XX:+ExitOnOutOfMemoryError \
   -Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=0 \
   kafka.Kafka "$CONFIG/server.properties"
+"#;
+
+/// Settings with which a tool in the pod connects as a node.
+const AS_NODE: &str = r#"config.providers=env
+config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
+security.protocol=SASL_PLAINTEXT
+sasl.mechanism=PLAIN
+sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="${env:NODE_PASSWORD}";
 "#;
 
 /// One JSON object for each line. Kafka logs many lines for each connection and partition at level `info`.
@@ -93,6 +119,7 @@ pub(super) fn objects(
                 properties(&nodes.with_reached_disk(observed)),
             ),
             ("log4j2.properties".to_owned(), LOGGING.to_owned()),
+            ("node.properties".to_owned(), AS_NODE.to_owned()),
             ("start.sh".to_owned(), START.to_owned()),
         ])),
         ..ConfigMap::default()

@@ -1,6 +1,6 @@
 //! Kafka as the engine of a broker.
 
-mod agent;
+pub(super) mod agent;
 mod binding;
 mod build;
 
@@ -83,7 +83,8 @@ pub(super) fn plan(pass: Pass<'_>, kafka: &DeclaredKafka) -> Report<BrokerTierSt
     );
     // The recorded replication is not enough to stop a node, because it may be old.
     let may_stop_one = snapshot.is_some() && replication == Some(Replication::Complete);
-    let is_restarting = nodes.is_some_and(|it| it.restart_one(&mut writes, may_stop_one, observed));
+    let is_restarting =
+        nodes.is_some_and(|it| it.restart_one(&mut writes, may_stop_one, credentials, observed));
 
     let counted = state.and_then(|state| count(pass, kafka, state));
     let (counts, count_at) = Counts::recorded(pass.recorded).next(counted, pass.now);
@@ -155,8 +156,14 @@ fn writes(
         }));
     }
     // With the random token, the fingerprint does not reveal a weak password.
-    let config = fingerprint(&json!([entries, credentials.get(TOKEN_KEY)]));
-    objects.extend(agent::objects(pass.broker, &kafka.agent_image, config));
+    let token = credentials.get(TOKEN_KEY);
+    let config = fingerprint(&json!([entries, token]));
+    objects.extend(agent::objects(
+        pass.broker,
+        &kafka.agent_image,
+        token,
+        config,
+    ));
     Writes::new(objects, [], pass.recorded, observed)
 }
 

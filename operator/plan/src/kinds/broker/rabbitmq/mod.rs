@@ -127,7 +127,7 @@ fn with_nodes(pass: Pass<'_>, nodes: &Nodes, queues: &[DeclaredQueue]) -> Hosted
     // The recorded replication is not enough to stop a node, because it may be old.
     let may_stop_one =
         step == Step::None && reading.is_some_and(|it| members.are_complete(&nodes, it));
-    let is_restarting = nodes.restart_one(&mut writes, may_stop_one, observed);
+    let is_restarting = nodes.restart_one(&mut writes, may_stop_one, credentials, observed);
     let is_behind =
         step == Step::None && snapshot.is_some() && replication == Some(Replication::Incomplete);
     let change = status::of_members(pass, &nodes, members, &step).or_else(|| {
