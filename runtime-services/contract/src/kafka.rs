@@ -91,6 +91,8 @@ pub struct State {
 #[serde(rename_all = "camelCase")]
 pub struct TopicState {
     pub partitions: u32,
+    /// Fewest replicas of a partition. Earlier agents do not count them.
+    pub copies: Option<u32>,
     /// Time for which records are kept. It is not read in a request with a group.
     pub retention_millis: Option<i64>,
     /// Number of records that the topic keeps.

@@ -35,8 +35,13 @@ impl Agent {
         for topic in metadata.topics() {
             let (name, partitions) = (topic.name(), count(topic.partitions().len()));
             if partitions > 0 && request.topics.iter().any(|wanted| wanted == name) {
+                let copies = topic
+                    .partitions()
+                    .iter()
+                    .map(|partition| partition.replicas().len());
                 let found = TopicState {
                     partitions,
+                    copies: copies.min().map(count),
                     ..TopicState::default()
                 };
                 state.topics.insert(name.to_owned(), found);

@@ -196,3 +196,33 @@ fn all_nodes_restart_at_once_after_the_loss_of_their_secret() {
         3
     );
 }
+
+#[test]
+fn kept_volumes_start_only_with_the_number_of_nodes_that_they_had() {
+    let claim =
+        |pod| json!({"metadata": {"name": format!("data-{pod}")}, "status": {"phase": "Bound"}});
+    let (one, three) = (&["hold-0"][..], &["hold-0", "hold-mq2-0"][..]);
+    for (pods, nodes, started) in [(one, 3, 0), (one, 1, 1), (three, 1, 0), (three, 3, 3)] {
+        let mut simulation = kafka(nodes, &json!({"name": "letters"}));
+        simulation.claims = pods.iter().map(claim).collect();
+        simulation.pass();
+        simulation.pass();
+        assert_eq!(simulation.stateful_sets().len(), started, "{pods:?}");
+        assert_eq!(simulation.ready().0 == Reason::InvalidSpec, started == 0);
+    }
+}
+
+#[test]
+fn a_topic_with_one_copy_is_named_and_never_counts_as_replicated() {
+    let (mut simulation, mut state) = settled();
+    state.topics.get_mut("letters").unwrap().copies = Some(1);
+    run(&mut simulation, &state);
+    let replication = simulation.plan().status.replication;
+    assert_eq!(
+        replication,
+        Some(orlop_crds::broker_tier::Replication::Incomplete)
+    );
+    let (reason, message) = simulation.next_ready();
+    assert_eq!(reason, Reason::Available);
+    assert!(message.contains("'letters' has 1 of 3 copies"), "{message}");
+}

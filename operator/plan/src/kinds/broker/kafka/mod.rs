@@ -3,6 +3,7 @@
 pub(super) mod agent;
 mod binding;
 mod build;
+mod copies;
 
 use std::collections::BTreeMap;
 
@@ -22,6 +23,7 @@ use super::{
 use crate::{
     Action, KafkaReading, KafkaSource, KafkaTask, Kind, Object, Observed, Password, Readiness,
     Report, Writes,
+    engine::soon,
     kube::stable::fingerprint,
     names,
     tier::{
@@ -61,6 +63,21 @@ pub(super) struct DeclaredKafka {
 
 pub(super) fn plan(pass: Pass<'_>, kafka: &DeclaredKafka) -> Report<BrokerTierStatus> {
     let (broker, observed) = (pass.broker, pass.observed);
+    if let Some(cause) = broker
+        .nodes()
+        .and_then(|nodes| copies::other_size(nodes, observed))
+    {
+        // Claims are not watched.
+        let report = Report::new(
+            BrokerTierStatus::default(),
+            Readiness::from(cause),
+            Writes::default(),
+        );
+        return Report {
+            wake_at: Some(soon(pass.now)),
+            ..report
+        };
+    }
     let needed = broker.nodes().map_or(&CREDENTIALS[..1], |_| &CREDENTIALS);
     let credentials = &Credentials::of(&broker.tier, needed, observed);
     let sets = |nodes: &Nodes| build::stateful_sets(nodes, credentials, observed);
@@ -95,9 +112,15 @@ pub(super) fn plan(pass: Pass<'_>, kafka: &DeclaredKafka) -> Report<BrokerTierSt
         Some(failure) => Some(failure.into()),
         None => readiness(pass, kafka, replication, &counts),
     };
+    // No node can copy what is missing there, so such a topic delays no restart and no eviction.
+    let lacks_copies = nodes
+        .zip(state)
+        .and_then(|(nodes, state)| copies::too_few(nodes, state));
     let status = BrokerTierStatus {
         endpoint: entries.ok().and_then(|mut entries| entries.remove("uri")),
-        replication,
+        replication: lacks_copies
+            .map(|_| Replication::Incomplete)
+            .or(replication),
         ..pass.status(nodes, state.map(|state| existing(kafka, state)), counts)
     };
     // A new topic gets a replica on each node that runs, and no further one later.
@@ -212,10 +235,15 @@ fn readiness(
             let (name, count) = (&it.topic, partitions(it));
             format!("; partitions cannot be removed, so '{name}' keeps {count}")
         });
+    let too_few = pass
+        .broker
+        .nodes()
+        .and_then(|nodes| copies::too_few(nodes, state));
     let declared = format!(
-        "topics declared: {}{}",
+        "topics declared: {}{}{}",
         declared.count(),
-        larger.unwrap_or_default()
+        larger.unwrap_or_default(),
+        too_few.unwrap_or_default()
     );
     Some(pass.available(&declared, counts))
 }
