@@ -253,6 +253,18 @@ pub struct KafkaSource {
     pub group: Option<String>,
 }
 
+impl WorkerPool {
+    /// Its source and its consumer group, if it reads a topic.
+    #[must_use]
+    pub fn kafka_group(&self) -> Option<(&KafkaSource, &str)> {
+        let source = self.spec.source.kafka.as_ref()?;
+        Some((
+            source,
+            source.group.as_ref().or(self.metadata.name.as_ref())?,
+        ))
+    }
+}
+
 /// Queue of a RabbitMQ broker.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]

@@ -79,9 +79,9 @@ async fn requeue(args: &Requeue, cluster: &Cluster) -> Result<(), Failure> {
     let queue = dead_letter_queue(&queue);
     let limit = args.limit.unwrap_or(u32::MAX);
     let result = if broker.is_kafka {
-        let purpose = Purpose::Requeue {
-            to: broker::owner(&queue).to_owned(),
-        };
+        let to = broker::owner(&queue).to_owned();
+        let groups = broker.groups(&to, cluster).await?;
+        let purpose = Purpose::Requeue { to, groups };
         Requeued {
             moved: kafka::remove(&broker, (&queue, &args.messages), (purpose, limit), cluster)
                 .await?,

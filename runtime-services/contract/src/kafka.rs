@@ -50,6 +50,10 @@ pub const ID_HEADER: &str = "message-id";
 /// Header of a record with the media type of its value.
 pub const CONTENT_TYPE_HEADER: &str = "content-type";
 
+/// Header of a dead letter with the consumer group in which its job has failed. A requeued record keeps it, and
+/// the workers of other groups skip that record, because they have had the original.
+pub const GROUP_HEADER: &str = "x-orlop-group";
+
 /// Whether the text is a [`NAME`].
 #[must_use]
 pub fn is_name(text: &str) -> bool {
@@ -145,6 +149,9 @@ pub enum Purpose {
     /// Publishes each record to this topic, and then deletes it.
     Requeue {
         to: String,
+        /// The groups that read the topic. A dead letter of another one goes to all, or it would be lost.
+        #[serde(default)]
+        groups: Vec<String>,
     },
     Delete,
 }

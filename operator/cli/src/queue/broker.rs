@@ -104,6 +104,23 @@ impl Broker {
         self.queues.iter().any(|name| name == owner(queue))
     }
 
+    /// The consumer groups of the worker pools on a topic.
+    pub(super) async fn groups(
+        &self,
+        topic: &str,
+        cluster: &Cluster,
+    ) -> anyhow::Result<Vec<String>> {
+        let group = |stored: &StoredObject| {
+            let AnyObject::WorkerPool(pool) = &stored.object else {
+                return None;
+            };
+            let (source, group) = pool.kafka_group()?;
+            (source.broker == self.name && source.topic == topic).then(|| group.to_owned())
+        };
+        let pools = cluster.labelled("WorkerPool", "").await?;
+        Ok(pools.iter().filter_map(group).collect())
+    }
+
     /// Returns the password of RabbitMQ's administrator, or the token of Kafka's agent.
     pub(super) async fn password(&self, cluster: &Cluster) -> anyhow::Result<String> {
         let key = if self.is_kafka {

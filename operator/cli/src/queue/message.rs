@@ -10,7 +10,7 @@ use lapin::{
     options::BasicAckOptions,
     types::{AMQPValue, FieldTable, ShortString},
 };
-use orlop_contract::kafka::{CONTENT_TYPE_HEADER, ID_HEADER, Record};
+use orlop_contract::kafka::{CONTENT_TYPE_HEADER, GROUP_HEADER, ID_HEADER, Record};
 use orlop_contract::queue::{
     ATTEMPT_HEADER, DEAD_ERROR_HEADER, DEAD_QUEUE_HEADER, DEAD_REASON_HEADER, dead,
 };
@@ -112,6 +112,7 @@ impl Message {
         View {
             id: self.id().map(str::to_owned),
             queue: self.header(DEAD_QUEUE_HEADER),
+            group: None,
             reason: self.header(DEAD_REASON_HEADER),
             error: self.header(DEAD_ERROR_HEADER),
             attempts: self.attempts(),
@@ -199,6 +200,9 @@ pub(super) struct View {
     /// Queue that a dead letter came from.
     #[serde(skip_serializing_if = "Option::is_none")]
     queue: Option<String>,
+    /// Consumer group in which a dead letter of a Kafka has failed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    group: Option<String>,
     /// Reason why it is a dead letter.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
@@ -240,6 +244,7 @@ impl TryFrom<Record> for View {
         Ok(Self {
             id: headers.remove(ID_HEADER),
             queue: headers.remove(DEAD_QUEUE_HEADER),
+            group: headers.remove(GROUP_HEADER),
             reason: headers.remove(DEAD_REASON_HEADER),
             error: headers.remove(DEAD_ERROR_HEADER),
             attempts: headers
@@ -264,6 +269,7 @@ impl fmt::Display for View {
         let priority = self.priority.map(|priority| priority.to_string());
         let fields = [
             ("queue", &self.queue),
+            ("group", &self.group),
             ("reason", &self.reason),
             ("error", &self.error),
             ("attempts", &attempts),

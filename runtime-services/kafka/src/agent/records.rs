@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, btree_map::Entry};
 
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use futures::future::try_join_all;
-use orlop_contract::kafka::{Purpose, Record, Visit, Visited};
+use orlop_contract::kafka::{GROUP_HEADER, Purpose, Record, Visit, Visited};
 use rdkafka::{
     Message as _, Offset,
     consumer::Consumer as _,
@@ -47,9 +47,16 @@ impl Agent {
         match &visit.purpose {
             Purpose::Peek { .. } => records.extend(taken.iter().map(show)),
             // An interruption between the two steps can repeat a record, but cannot lose one.
-            Purpose::Requeue { to } => {
+            Purpose::Requeue { to, groups } => {
                 let producer = self.cluster.producer("orlop-agent", self.errors.clone())?;
-                let copy = |record| client::publish_copy(&producer, record, to, &[]);
+                let copy = async |record| {
+                    let failed_in = client::header(record, GROUP_HEADER);
+                    let group = groups
+                        .iter()
+                        .find(|group| Some(group.as_bytes()) == failed_in);
+                    let header = group.map(|group| (GROUP_HEADER, group.clone()));
+                    client::publish_copy(&producer, record, to, header.as_slice()).await
+                };
                 self.runtime
                     .block_on(publish_in_order(taken.iter().map(copy)))?;
                 self.delete(topic, &taken)?;

@@ -7,7 +7,7 @@ use std::sync::{
 
 use bytes::Bytes;
 use orlop_contract::{
-    kafka::{CONTENT_TYPE_HEADER, ID_HEADER},
+    kafka::{CONTENT_TYPE_HEADER, GROUP_HEADER, ID_HEADER},
     queue::{ATTEMPT_HEADER, DEAD_ERROR_HEADER, DEAD_QUEUE_HEADER, DEAD_REASON_HEADER},
     worker::{BrokerError, BrokerErrorKind, KEY_REQUEST_HEADER},
 };
@@ -33,6 +33,7 @@ const RECORD_BYTES: usize = 512;
 /// What all lanes of a worker use.
 pub(super) struct Shared {
     pub(super) jobs: Jobs,
+    pub(super) group: String,
     /// For dead letters.
     pub(super) producer: Producer,
     /// Cancelled by SIGTERM.
@@ -131,6 +132,9 @@ impl Lane {
 impl Shared {
     /// Returns `None` if the lane was stopped before the job was finished.
     async fn run(&self, record: &OwnedMessage, stop: &CancellationToken) -> Option<()> {
+        if header(record, GROUP_HEADER).is_some_and(|group| group != self.group.as_bytes()) {
+            return Some(());
+        }
         let id = id(record);
         let job = Job::new(
             Bytes::copy_from_slice(record.payload().unwrap_or_default()),
@@ -154,6 +158,7 @@ impl Shared {
             (DEAD_QUEUE_HEADER, topic.to_owned()),
             (DEAD_REASON_HEADER, reason.as_str().to_owned()),
             (DEAD_ERROR_HEADER, error),
+            (GROUP_HEADER, self.group.clone()),
         ];
         // The job keeps its id when it is requeued.
         if header(record, ID_HEADER).is_none() {

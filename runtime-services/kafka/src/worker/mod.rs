@@ -53,6 +53,7 @@ pub(crate) async fn consume(
     let errors = LastError::default();
     let shared = Arc::new(Shared {
         jobs,
+        group: group.clone(),
         producer: cluster.producer("orlop-worker", errors.clone())?,
         stop,
     });
