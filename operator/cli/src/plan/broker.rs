@@ -1,7 +1,11 @@
 //! Brokers in a forecast: nodes that join and leave, and what changes mean for clients.
 
+use std::collections::BTreeSet;
+
 use orlop_crds::{BrokerTier, Duration, broker_tier::Topic};
 use orlop_plan::Object;
+
+use super::namespace::Namespace;
 
 /// Lets the nodes of a RabbitMQ join or leave, so that the next pass writes the declared ones.
 pub(super) fn resize(broker: &mut BrokerTier) {
@@ -53,6 +57,36 @@ pub(super) fn notes(
         }
     }
     notes
+}
+
+/// A warning for a pool that replaces one with another consumer group, as after a rename.
+pub(super) fn new_group(pool: &Object, before: &Namespace, after: &Namespace) -> Option<String> {
+    let Object::WorkerPool(pool) = pool else {
+        return None;
+    };
+    let (source, own) = pool.kafka_group()?;
+    let groups = |namespace: &Namespace| -> BTreeSet<String> {
+        let readers = namespace
+            .objects
+            .values()
+            .filter_map(|object| match object {
+                Object::WorkerPool(reader) => reader.kafka_group(),
+                _ => None,
+            });
+        let of_topic = readers
+            .filter(|(other, _)| other.broker == source.broker && other.topic == source.topic);
+        of_topic.map(|(_, group)| group.to_owned()).collect()
+    };
+    let (before, after) = (groups(before), groups(after));
+    let left: Vec<_> = before.difference(&after).map(String::as_str).collect();
+    (!left.is_empty() && !before.contains(own)).then(|| {
+        format!(
+            "if its consumer group '{own}' is new, it starts at the oldest record of '{}' and runs all jobs \
+             again; to continue instead, set `source.kafka.group` to {}",
+            source.topic,
+            left.join(" or ")
+        )
+    })
 }
 
 /// A topic keeps each setting that the spec does not have. So its present value is unknown unless the

@@ -446,6 +446,11 @@ impl Comparison<'_> {
         let Some(object) = self.after.object() else {
             return warnings;
         };
+        warnings.extend(broker::new_group(
+            object,
+            self.observed,
+            &self.forecasts.with.namespace,
+        ));
         let cause = object.status().and_then(CommonStatus::cause);
         let cause = cause.filter(|cause| CERTAIN.contains(&cause.reason));
         warnings.extend(cause.map(ToString::to_string));
