@@ -1,14 +1,13 @@
 //! PostgreSQL's configuration: the operator's file, the user's parameters, and what the agent needs.
 
-use std::{fs::DirBuilder, os::unix::fs::DirBuilderExt as _, path::Path};
+use std::path::Path;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use orlop_agent::files;
 use orlop_contract::{
     backup::KEYS_DIR,
     postgres::{CERTIFICATE, CONFIG_DIR, PRIVATE_KEY},
 };
-use tokio::process::Command;
 
 use super::Node;
 use crate::{pgbackrest::STANZA, programs};
@@ -31,11 +30,7 @@ pub(super) async fn write(node: &Node) -> Result<()> {
     for (name, value) in &node.config.parameters {
         let longer = text.clone() + &line(name, value);
         files::write(FILE, &longer)?;
-        let mut cause = refusal(reading(&data)).await?;
-        if cause.is_none() && name.starts_with("huge_page") {
-            cause = refusal(allocation()?).await?;
-        }
-        match cause {
+        match refusal(&data).await?.or(lack_of_huge_pages(name, value)?) {
             None => text = longer,
             Some(cause) => node.reject("parameters", format!("the parameter '{name}': {cause}")),
         }
@@ -43,35 +38,19 @@ pub(super) async fn write(node: &Node) -> Result<()> {
     files::write(FILE, &text)
 }
 
-/// A command that only reads [`FILE`].
-fn reading(data: &Path) -> Command {
+/// Why PostgreSQL would not start with [`FILE`].
+async fn refusal(data: &Path) -> Result<Option<String>> {
     // To compute the first setting, PostgreSQL also loads the libraries. It needs a database for
     // that, which a new standby does not have yet.
-    let (data, setting) = if data.join("global/pg_control").exists() {
-        (data, "shared_memory_size")
+    let mut check = if data.join("global/pg_control").exists() {
+        let mut check = programs::postgres(data, FILE);
+        check.args(["-C", "shared_memory_size"]);
+        check
     } else {
-        (Path::new("/tmp"), "port")
+        let mut check = programs::postgres(Path::new("/tmp"), FILE);
+        check.args(["-C", "port"]);
+        check
     };
-    let mut check = programs::postgres(data, FILE);
-    check.args(["-C", setting]);
-    check
-}
-
-/// A command that allocates the shared memory, as `initdb` does to try its settings. Only that shows whether
-/// the pod has huge pages.
-fn allocation() -> Result<Command> {
-    let directory = Path::new("/tmp/allocation");
-    files::remove(directory)?;
-    let created = DirBuilder::new().mode(0o700).create(directory);
-    created.with_context(|| files::failed("create", directory))?;
-    let mut check = programs::command("postgres");
-    check.args(["--check", "-D"]).arg(directory);
-    check.args(["-c", &format!("config_file={FILE}")]);
-    Ok(check)
-}
-
-/// Why PostgreSQL would not start with [`FILE`].
-async fn refusal(mut check: Command) -> Result<Option<String>> {
     let output = programs::output(&mut check).await?;
     let log = String::from_utf8_lossy(&output.stderr);
     // A last line only says that the file contains errors.
@@ -82,6 +61,17 @@ async fn refusal(mut check: Command) -> Result<Option<String>> {
     // On a full volume the check fails with any parameter.
     let is_refused = !output.status.success() && !log.contains("No space left");
     Ok(is_refused.then(|| cause.to_owned()))
+}
+
+/// PostgreSQL allocates its memory only when it really starts, so [`refusal`] does not find this.
+fn lack_of_huge_pages(name: &str, value: &str) -> Result<Option<String>> {
+    let is_demanded = ["on", "true", "yes", "1"].contains(&&*value.to_ascii_lowercase());
+    if name != "huge_pages" || !is_demanded {
+        return Ok(None);
+    }
+    let is_zero = |line: &str| line.split_whitespace().eq(["HugePages_Total:", "0"]);
+    let has_none = files::read("/proc/meminfo")?.lines().any(is_zero);
+    Ok(has_none.then(|| "the machine has no huge pages".to_owned()))
 }
 
 /// One line of a configuration file. Any text stays the value of this setting.
