@@ -70,3 +70,22 @@ fn only_declared_settings_of_a_topic_that_may_exist_are_named() {
         [format!("if it exists already, {deletes}")]
     );
 }
+
+#[test]
+fn a_renamed_pool_is_warned_of_unless_it_keeps_its_consumer_group() {
+    let application = |pool: &str, group: Option<&str>| {
+        let source = json!({"kafka": {"broker": "log", "topic": "orders", "group": group}});
+        let spec = json!({
+            "brokers": [{"name": "log", "kafka": {"topics": [{"name": "orders"}]}}],
+            "workers": [{"name": pool, "image": "consumer:1", "source": source}],
+        });
+        alone("AppPlatform", &spec)
+    };
+    let namespace = running(&application("old", None));
+    for (group, count) in [(None, 1), (Some("alone-old"), 0)] {
+        let document = plan(&namespace, &application("new", group));
+        let warnings = &component(&document, "alone-new").warnings;
+        assert_eq!(warnings.len(), count, "{warnings:?}");
+        assert!(warnings.iter().all(|warning| warning.ends_with("to alone-old")));
+    }
+}
