@@ -141,7 +141,8 @@ const COMPLETE: Soak = Soak {
 };
 
 const DATABASE: Soak = Soak {
-    tests: &["alone::databases::"],
+    tests: &["alone::databases::", "stories::database_faults::"],
+    at_once: 4,
     prepare: |_, progress| {
         let (root, packages) = (workspace::root(), ["seaweedfs=4.18"]);
         let folder = conda::install(&root, "seaweedfs", &packages, progress, |_| Ok(()))?;

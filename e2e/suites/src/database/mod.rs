@@ -1,6 +1,8 @@
 //! A database with standbys and backups, as its clients and its administrator see it.
 
+pub mod bucket;
 mod ledger;
+pub mod small;
 mod small_volume;
 
 use std::time::Duration;

@@ -11,6 +11,7 @@ mod cache_replicated;
 mod causes;
 mod data_tier;
 mod database;
+mod database_faults;
 mod database_recovery;
 mod deleted_objects;
 mod deletion;

@@ -15,7 +15,7 @@ use orlop_suites::{
 };
 use serde_json::json;
 
-use super::{failovers::zone_of_primary, faults::FILL, manifest, start};
+use super::{FILL, failovers::zone_of_primary, manifest, start};
 
 const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute";
 

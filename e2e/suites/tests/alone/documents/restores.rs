@@ -12,17 +12,16 @@ use orlop_crds::{
     restore::RestorePhase::{Failed, Refused, Succeeded},
 };
 use orlop_suites::{
-    DocumentHistory, WAIT_MAX, database::Database, eventually, figure, figure_seconds,
-    in_namespace, observe_for, process, with,
+    DocumentHistory, WAIT_MAX,
+    database::Database,
+    database::bucket::{Bucket, KEY, PASSPHRASE},
+    eventually, figure, figure_seconds, in_namespace, observe_for, process, with,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::{DATABASE, changes::CHANGED_WITHIN, shards::hashed};
-use crate::databases::{
-    bucket::{Bucket, KEY, PASSPHRASE},
-    restores::{kill_at_each_step, seeded},
-};
+use crate::databases::restores::{kill_at_each_step, seeded};
 
 const MOMENTS: u32 = 5;
 

@@ -86,6 +86,10 @@ fn a_renamed_pool_is_warned_of_unless_it_keeps_its_consumer_group() {
         let document = plan(&namespace, &application("new", group));
         let warnings = &component(&document, "alone-new").warnings;
         assert_eq!(warnings.len(), count, "{warnings:?}");
-        assert!(warnings.iter().all(|warning| warning.ends_with("to alone-old")));
+        assert!(
+            warnings
+                .iter()
+                .all(|warning| warning.ends_with("to alone-old"))
+        );
     }
 }

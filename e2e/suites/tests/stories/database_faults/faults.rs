@@ -5,21 +5,16 @@ use orlop_contract::postgres::DATA_DIR;
 use orlop_crds::restore::RestorePhase;
 use orlop_suites::{
     TestNamespace, WAIT_MAX,
-    database::{Ledger, SmallVolume},
+    database::{
+        Ledger, SmallVolume,
+        bucket::{Bucket, KEY, PASSPHRASE},
+        small::{FILL, manifest, start},
+    },
     eventually, in_namespace,
     process::{self, Paused},
     readiness, ready_object, wait_for_reason,
 };
 use serde_json::json;
-
-use super::{
-    bucket::{Bucket, KEY, PASSPHRASE},
-    manifest, start,
-};
-
-/// Adds about 10 MB to a table, and as much to the log.
-pub(super) const FILL: &str = "create table if not exists filler (text text); \
-    insert into filler select repeat(md5(random()::text), 30) from generate_series(1, 10000)";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs SeaweedFS: cargo xtask soak database"]

@@ -3,10 +3,15 @@
 use anyhow::Result;
 use kube::ResourceExt as _;
 use orlop_crds::restore::RestorePhase::Succeeded;
-use orlop_suites::{WAIT_MAX, database::Database, in_namespace, wait_for_reason};
+use orlop_suites::{
+    WAIT_MAX,
+    database::{
+        Database,
+        small::{FILL, backup, manifest, start},
+    },
+    in_namespace, wait_for_reason,
+};
 use serde_json::json;
-
-use super::{backup, manifest, start};
 
 const NODES: &str = "--selector=orlop.dev/patroni";
 
@@ -56,6 +61,28 @@ async fn a_single_node_that_has_lost_its_volume_keeps_its_backups_and_gets_them_
         database.restore("newest", json!({}), Succeeded).await?;
         ledger.verify(&database.access("uri").await?).await?;
         database.reports_protection("Available", "").await
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes minutes: cargo xtask soak database"]
+async fn a_database_that_has_run_without_backups_is_protected_again_by_a_new_one() -> Result<()> {
+    in_namespace("gap", async |namespace| {
+        let protected = manifest("database", 0, Some(json!({})))?;
+        let (database, ledger) = start(namespace, &protected).await?;
+        database.reports_protection("Available", "").await?;
+        namespace.start(&manifest("database", 0, None)?).await?;
+        let client = database.connect("uri").await?;
+        // PostgreSQL removes the log that nothing archives at the next checkpoint, so at its shutdown at the latest.
+        client.batch_execute(&[FILL; 5].join(";")).await?;
+        let access = database.access("uri").await?;
+        ledger.write_some(&access).await?;
+
+        namespace.start(&protected).await?;
+        database.reports_protection("Available", "").await?;
+        database.restore("newest", json!({}), Succeeded).await?;
+        ledger.verify(&access).await.map(drop)
     })
     .await
 }

@@ -4,7 +4,6 @@ use std::{env, fs, net::SocketAddr, path::PathBuf, process::Stdio};
 
 use anyhow::{Context as _, Result, ensure};
 use http::Request;
-use orlop_suites::{TestNamespace, WAIT_MAX, eventually, free_address, free_address_at, send};
 use rcgen::generate_simple_self_signed;
 use serde_json::{Value, json};
 use tokio::{
@@ -12,14 +11,16 @@ use tokio::{
     process::{Child, Command},
 };
 
+use crate::{TestNamespace, WAIT_MAX, eventually, free_address, free_address_at, send};
+
 /// Variable with the path of SeaweedFS's program.
 const PROGRAM: &str = "ORLOP_SEAWEEDFS";
 const KEY_ID: &str = "suite";
-pub(crate) const KEY: &str = "key-of-the-suite";
-pub(crate) const PASSPHRASE: &str = "passphrase of the suite";
+pub const KEY: &str = "key-of-the-suite";
+pub const PASSPHRASE: &str = "passphrase of the suite";
 
 /// The server ends, and its files are deleted, when this value is dropped.
-pub(crate) struct Bucket {
+pub struct Bucket {
     _server: Child,
     folder: PathBuf,
     address: SocketAddr,
@@ -35,7 +36,7 @@ impl Drop for Bucket {
 }
 
 impl Bucket {
-    pub(crate) async fn start(namespace: &TestNamespace) -> Result<Self> {
+    pub async fn start(namespace: &TestNamespace) -> Result<Self> {
         let address = free_address_at(namespace.cluster.address()?)?;
         let folder = env::temp_dir().join(namespace.name());
         fs::create_dir(&folder)?;
@@ -99,7 +100,7 @@ impl Bucket {
     }
 
     /// Writes the Secret that [`Self::store`] names.
-    pub(crate) async fn give_keys(
+    pub async fn give_keys(
         &self,
         namespace: &TestNamespace,
         key: &str,
@@ -116,7 +117,8 @@ impl Bucket {
     }
 
     /// The declaration of an encrypted store.
-    pub(crate) fn store(&self, path: &str) -> Value {
+    #[must_use]
+    pub fn store(&self, path: &str) -> Value {
         let endpoint = format!("https://{}", self.address);
         json!({
             "s3": {"bucket": "backups", "path": path, "endpoint": endpoint, "secretName": "store"},

@@ -1,0 +1,5 @@
+//! The tests of `cargo xtask soak database` that touch only their own namespace.
+
+mod disasters;
+mod faults;
+mod targets;
