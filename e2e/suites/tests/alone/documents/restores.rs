@@ -13,8 +13,10 @@ use orlop_crds::{
 };
 use orlop_suites::{
     DocumentHistory, WAIT_MAX,
-    database::Database,
-    database::bucket::{Bucket, KEY, PASSPHRASE},
+    database::{
+        Database,
+        bucket::{Bucket, KEY, PASSPHRASE},
+    },
     eventually, figure, figure_seconds, in_namespace, observe_for, process, with,
 };
 use serde_json::{Value, json};

@@ -106,11 +106,7 @@ pub(super) fn validate(object: &WorkerPool, settings: &Settings) -> Result<Valid
         None => Size::Fixed(count("spec.replicas", spec.fixed_replicas().unwrap_or(0))?),
     };
     let (consumer, image) = consumer(spec, settings)?;
-    let group = spec
-        .source
-        .kafka
-        .as_ref()
-        .map(|it| it.group.as_ref().unwrap_or(&identity.name));
+    let group = object.kafka_group().map(|(_, group)| group.to_owned());
     let effective = object.status.as_ref().and_then(|it| it.effective.as_ref());
     let revision_spec = serde_json::to_value(spec)
         .map(revision_fields)
@@ -126,7 +122,7 @@ pub(super) fn validate(object: &WorkerPool, settings: &Settings) -> Result<Valid
     let command = annotations.and_then(|annotations| annotations.get(release::COMMAND));
     let scaling = object.status.as_ref().and_then(|it| it.scaling.as_ref());
     Ok(ValidatedPool {
-        group: group.cloned(),
+        group,
         identity,
         image,
         broker: spec.source.broker().to_owned(),
