@@ -141,10 +141,16 @@ fn not_created(text: &str) -> Cause {
     } else {
         Reason::PodsForbidden
     };
+    let of_class = || {
+        Fix::change(
+            "priorityClassName",
+            "correct `priorityClassName`, or create that class",
+        )
+    };
     Cause {
         reason,
         message: format!("pods cannot be created: {}", quoted(detail)),
-        fix: quota::fix(detail),
+        fix: quota::fix(detail).or_else(|| detail.contains("no PriorityClass").then(of_class)),
     }
 }
 

@@ -327,6 +327,13 @@ fn a_quota_that_requires_a_limit_names_its_field() {
     assert_eq!(root.fix, "set `resources.limits.memory`");
 }
 
+#[test]
+fn a_missing_priority_class_names_its_field() {
+    let message = "pods \"db-0\" is forbidden: no PriorityClass with name high was found";
+    let field = not_created(message).fix.unwrap().remedy.field;
+    assert_eq!(field.as_deref(), Some("priorityClassName"));
+}
+
 fn with_failed_probe(message: &str, killed_at: Option<&str>) -> Observed {
     Observed {
         probe_failures: vec![PodEvent {

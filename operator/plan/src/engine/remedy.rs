@@ -72,12 +72,14 @@ pub(crate) fn of_program(section: &str, pod: &PodExtensions, setting: &str) -> O
     });
     of_further.or_else(|| match setting {
         "storage" | "storageClassName" => Some(format!("{section}.volumes")),
-        _ => within(
-            section,
-            &["env", "image", "nodeSelector", "resources", "uses"],
-            setting,
-        ),
+        _ => within(section, &["env", "image", "resources", "uses"], setting)
+            .or_else(|| of_all_pods(section, setting)),
     })
+}
+
+/// The path of a setting that applies to all pods of an object, such as a cache's nodes and its proxy.
+pub(crate) fn of_all_pods(section: &str, setting: &str) -> Option<String> {
+    within(section, &["nodeSelector", "priorityClassName"], setting)
 }
 
 fn first_part(path: &str) -> &str {

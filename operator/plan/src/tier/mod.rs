@@ -34,8 +34,7 @@ use crate::{
 /// The path of a setting that every engine has for its nodes. `engine` is its section, such as `spec.kafka`.
 pub(crate) fn field(engine: &str, setting: &str) -> Option<String> {
     let of_nodes = ["image", "resources", "storage", "storageClassName"];
-    remedy::within(engine, &of_nodes, setting)
-        .or_else(|| remedy::within("spec", &["nodeSelector"], setting))
+    remedy::within(engine, &of_nodes, setting).or_else(|| remedy::of_all_pods("spec", setting))
 }
 
 /// Identity of a data service. Worker pools use it too.

@@ -126,6 +126,9 @@ impl Reconcile for CacheTier {
     fn field(&self, setting: &str, cause: &RootCause) -> Option<String> {
         let name = self.metadata.name.as_deref()?;
         let blames = |role: &str| cause.object == format!("{}/{name}-{role}", Kind::Deployment);
+        if let Some(field) = remedy::of_all_pods("spec", setting) {
+            return Some(field);
+        }
         if blames(proxy::ROLE) {
             return remedy::within("spec.proxy", &["image", "replicas", "resources"], setting);
         }

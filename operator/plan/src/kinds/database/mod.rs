@@ -86,7 +86,8 @@ impl Reconcile for DatabaseTier {
             let of_volume = ["storage", "storageClassName"];
             return remedy::within("spec.backup", &["resources"], setting)
                 .or_else(|| remedy::within("spec.backup.store.volume", &of_volume, setting))
-                .or_else(|| remedy::within("spec.backup.store.s3", &["path"], setting));
+                .or_else(|| remedy::within("spec.backup.store.s3", &["path"], setting))
+                .or_else(|| remedy::of_all_pods("spec", setting));
         }
         let engine = if spec.is_mongodb() {
             "spec.mongodb"

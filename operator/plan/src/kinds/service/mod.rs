@@ -102,7 +102,8 @@ impl Reconcile for AppService {
 
     fn field(&self, setting: &str, cause: &RootCause) -> Option<String> {
         if self.spec.api.is_some() {
-            return remedy::within("spec", &["nodeSelector", "replicas", "resources"], setting);
+            return remedy::within("spec", &["replicas", "resources"], setting)
+                .or_else(|| remedy::of_all_pods("spec", setting));
         }
         let of_job = (setting == "image").then(|| image_of_job(self, cause));
         (of_job.flatten())
