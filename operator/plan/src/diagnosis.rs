@@ -138,6 +138,9 @@ fn not_created(text: &str) -> Cause {
         .map_or(text, |(_, detail)| detail);
     let reason = if text.contains("exceeded quota") || text.contains("failed quota") {
         Reason::QuotaExceeded
+    } else if detail.starts_with("pvc ") && detail.ends_with(" is being deleted") {
+        // A StatefulSet creates the claim and the pod again as soon as the old claim is gone.
+        Reason::Starting
     } else {
         Reason::PodsForbidden
     };

@@ -183,9 +183,8 @@ impl Life {
         let components = || plan["components"].as_array().into_iter().flatten();
         let is_new_pool =
             |planned: &&Value| planned["kind"] == "WorkerPool" && planned["change"] == "created";
-        if components()
-            .filter(is_new_pool)
-            .any(|pool| pool["warnings"] != json!([]))
+        let mut new_pools = components().filter(is_new_pool);
+        if next.pools != self.manifest.pools && new_pools.any(|pool| pool["warnings"] != json!([]))
         {
             println!("  the plan warns of a new pool, so jobs may run again");
             self.finished.clear();

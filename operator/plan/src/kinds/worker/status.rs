@@ -248,18 +248,29 @@ impl View<'_> {
         service.is_some_and(|service| service.spec.template.fixed_replicas() == Some(0))
     }
 
+    /// A worker reads the binding only at its start, so it may have an older password than the Secret.
+    fn refused_credentials(&self, message: &str) -> RootCause {
+        let (broker, pods) = (&self.pool.broker, self.pool.identity.selector());
+        let binding = BindingReference::of(broker).name;
+        let detail =
+            format!("broker '{broker}' refuses the credentials in Secret '{binding}': {message}");
+        let command = format!(
+            "kubectl delete pod -l {} --wait=false",
+            labels::selector_text(&pods)
+        );
+        let sentence = format!(
+            "if they have changed, restart the workers by `{command}`; otherwise correct them or their rights"
+        );
+        self.root_cause(Reason::CredentialsRefused, detail)
+            .with_fix(Fix::run([command], sentence))
+    }
+
     fn broker_error(&self, BrokerError { kind, message }: &BrokerError) -> RootCause {
         let broker = &self.pool.broker;
         let (reason, message) = match kind {
             // A broker that starts refuses connections, and then has no queues.
             _ if self.is_broker_starting() => return self.waits_for_broker(),
-            BrokerErrorKind::AccessRefused => (
-                Reason::CredentialsRefused,
-                format!(
-                    "broker '{broker}' refuses the credentials in Secret '{}': {message}",
-                    BindingReference::of(broker).name
-                ),
-            ),
+            BrokerErrorKind::AccessRefused => return self.refused_credentials(message),
             BrokerErrorKind::QueueMissing => (
                 Reason::QueueMissing,
                 format!("a queue does not exist on broker '{broker}': {message}"),

@@ -11,7 +11,9 @@ use orlop_contract::{
     kafka::{Declare, State, StateRequest, TOKEN_KEY},
     queue,
 };
-use orlop_crds::{BindingReference, BrokerTierStatus, Reason, RootCause, broker_tier::Replication};
+use orlop_crds::{
+    BindingReference, BrokerTierStatus, Fix, Reason, RootCause, broker_tier::Replication,
+};
 use serde_json::json;
 
 use super::{
@@ -210,7 +212,12 @@ fn readiness(
     }
     let snapshot = pass.observed.snapshots.kafka.as_ref()?;
     let Some(KafkaReading { state, .. }) = snapshot.recent(pass.now) else {
-        return Some(pass.failed_poll("Kafka", snapshot.failure.as_ref()?).into());
+        let mut cause = pass.failed_poll("Kafka", snapshot.failure.as_ref()?);
+        if cause.reason == Reason::CredentialsRefused && pass.broker.nodes().is_some() {
+            let fix = "wait: a node sets a new password just after its start, and its log says why if it cannot";
+            cause = cause.with_fix(Fix::wait(fix));
+        }
+        return Some(cause.into());
     };
     if replication == Some(Replication::Incomplete) {
         let detail = "a node does not answer, or still copies records";

@@ -192,7 +192,7 @@ impl View<'_> {
                 "the volume of the primary is empty, and no other node is known to have all confirmed writes",
                 format!(
                     "bring that volume back, or create a Restore; to give up the writes that the standbys lack, \
-                     run `{command}`, and then choose among their volumes"
+                     run `{command}`, after which the volumes are compared"
                 ),
             )
         } else {
