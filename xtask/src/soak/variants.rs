@@ -31,6 +31,7 @@ pub(crate) const VARIANTS: &[&str] = &[
     // plan/tests/kinds/edits.rs
     "stories::edited_fields::every_edited_field_of_data_services_",
     // plan/tests/kinds/kept_volumes.rs and runtime-services/postgres/src/copies.rs
+    "stories::kept_volumes::a_primary_that_was_demoted_",
     "stories::kept_volumes::rows_that_the_chosen_node_lacks_",
     // operator/schema/src/corpus/tests.rs
     "stories::manifests::",

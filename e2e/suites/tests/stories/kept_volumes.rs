@@ -1,6 +1,12 @@
 //! A database starts from its claims and Secrets alone, as after a move to another cluster. Node 0 has
 //! been away before, so only the volume of node 1 has all confirmed rows.
 
+use std::{
+    fs,
+    os::unix::fs::{MetadataExt as _, chown},
+    path::Path,
+};
+
 use anyhow::{Context as _, Result, ensure};
 use kube::ResourceExt as _;
 use orlop_crds::{CommonStatus as _, ConditionType, restore::RestorePhase};
@@ -64,6 +70,29 @@ async fn rows_that_the_chosen_node_lacks_are_set_aside_and_can_be_brought_back()
             .await?;
         database.has_nodes(2).await?;
         ledger.verify(&access).await.map(drop)
+    })
+    .await
+}
+
+/// Patroni demotes a primary that loses its rights before it is stopped, as in a deletion in the foreground.
+#[tokio::test]
+async fn a_primary_that_was_demoted_without_a_successor_still_leads() -> Result<()> {
+    in_namespace("demoted", async |namespace| {
+        let (database, ledger) = leave_only_claims_and_secrets(namespace).await?;
+        let volume = "get pvc data-database-pg1-0 -o jsonpath={.spec.volumeName}";
+        let volume = namespace.kubectl(volume).await?;
+        let folder = format!("get pv {volume} -o jsonpath={{.spec.local.path}}");
+        let data = Path::new(&namespace.kubectl(&folder).await?).join("pgdata");
+        let (signal, owner) = (data.join("standby.signal"), data.metadata()?);
+        fs::write(&signal, "")?;
+        chown(&signal, Some(owner.uid()), Some(owner.gid()))?;
+
+        namespace.kubectl("delete quota no-pods").await?;
+        namespace.start(&manifest()?).await?;
+        ledger
+            .verify(&database.access("uri").await?)
+            .await
+            .map(drop)
     })
     .await
 }
