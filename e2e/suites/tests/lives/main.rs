@@ -17,9 +17,10 @@ use orlop_suites::{in_namespace, lives::Step};
 use self::life::Life;
 
 #[tokio::test]
-async fn a_short_life_of_a_cache_loses_no_key() -> Result<()> {
-    let steps = r#"start:valkey.replicasPerShard=1 wrong:valkey.image="orlop.dev/absent:1" lose-volume:0 reapply"#;
-    live("replicated", &parse(steps)?).await
+async fn a_short_life_of_a_database_loses_no_row() -> Result<()> {
+    let steps =
+        r#"start:backup=null wrong:postgres.image="orlop.dev/absent:1" lose-pod:0 +move:claims"#;
+    live("postgres", &parse(steps)?).await
 }
 
 fn parse(steps: &str) -> Result<Vec<Step>> {
