@@ -16,7 +16,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use orlop_crds::{Reason, RootCause, tier::DeletionPolicy};
 
 pub(crate) use credentials::{Credential, Credentials, binding};
-pub(crate) use rendering::{Rendering, choose, older_default};
+pub(crate) use rendering::{Rendering, choose, needs_image, older_default};
 pub(crate) use services::{headless, service};
 pub(crate) use stateful_set::{DataNodes, Mounted};
 pub(crate) use volumes::{Storage, Volumes, is_waiting};

@@ -63,10 +63,8 @@ pub(crate) fn choose<T>(
     as_existing: impl FnOnce(&T, Rendering) -> T,
     stateful_sets: impl Fn(&T) -> Vec<StatefulSet>,
 ) -> T {
-    // The default image of an earlier installation may not exist, and no running pod is lost.
-    let pods = || observed.pods.iter();
-    let needs_image = pods().any(pod_status::lacks_image) && !pods().any(pod_status::is_ready);
-    let Some(existing) = Rendering::of_tier(observed).filter(|_| !needs_image) else {
+    // The default image of an earlier installation may not exist.
+    let Some(existing) = Rendering::of_tier(observed).filter(|_| !needs_image(observed)) else {
         return newest;
     };
     let unchanged = as_existing(&newest, existing);
@@ -76,6 +74,12 @@ pub(crate) fn choose<T>(
     } else {
         newest
     }
+}
+
+/// Whether an image cannot be pulled, and no running pod would be lost by a change to another one.
+pub(crate) fn needs_image(observed: &Observed) -> bool {
+    let pods = || observed.pods.iter();
+    pods().any(pod_status::lacks_image) && !pods().any(pod_status::is_ready)
 }
 
 /// Returns the recorded image of a tier whose spec names none, if it is an older version of

@@ -66,8 +66,11 @@ impl Runner {
     pub(super) fn newest(pass: Pass<'_>, is_restoring: bool) -> Self {
         let images = &pass.postgres.images;
         let needs_agent = is_restoring || pass.postgres.needs_agent();
-        // A user's image stays after it has left the spec, unless the agent is needed.
-        let of_user = images.recorded.as_ref();
+        // A user's image stays after it has left the spec, unless the agent is needed or it cannot be pulled.
+        let of_user = images
+            .recorded
+            .as_ref()
+            .filter(|_| !tier::needs_image(pass.observed));
         let of_user = of_user.filter(|_| older_image(pass).is_none() && !needs_agent);
         let of_user = images.declared.as_ref().or(of_user);
         let image = of_user.unwrap_or(&images.default).clone();
