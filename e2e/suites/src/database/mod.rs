@@ -269,6 +269,15 @@ impl TestNamespace {
         let (pods, name) = (self.api::<Pod>(), killed.name_any());
         pods.delete(&name, &DeleteParams::default().grace_period(1))
             .await?;
+        self.killed_pod_is_gone(killed).await
+    }
+
+    /// Waits until no pod has the UID of this one. Its successor can have the same name.
+    ///
+    /// # Errors
+    /// When it stays.
+    pub async fn killed_pod_is_gone(&self, killed: &Pod) -> Result<()> {
+        let (pods, name) = (self.api::<Pod>(), killed.name_any());
         eventually(WAIT_MAX, "the killed pod is gone", async || {
             let pod = pods.get_opt(&name).await?;
             ensure!(pod.and_then(|pod| pod.uid()) != killed.uid(), "it is there");
@@ -278,16 +287,23 @@ impl TestNamespace {
     }
 }
 
+/// Whether a pod is ready, and is not being deleted.
+#[must_use]
+pub fn is_ready(pod: &Pod) -> bool {
+    let mut conditions = pod
+        .status
+        .iter()
+        .flat_map(|status| &status.conditions)
+        .flatten();
+    pod.metadata.deletion_timestamp.is_none()
+        && conditions.any(|condition| condition.type_ == "Ready" && condition.status == "True")
+}
+
 /// The ready pods with these labels.
 ///
 /// # Errors
 /// When the API server does not answer.
 pub async fn ready_pods(namespace: &TestNamespace, selector: &str) -> Result<Vec<Pod>> {
-    let is_ready = |pod: &Pod| {
-        let mut conditions = pod.status.iter().flat_map(|it| &it.conditions).flatten();
-        pod.metadata.deletion_timestamp.is_none()
-            && conditions.any(|it| it.type_ == "Ready" && it.status == "True")
-    };
     let pods = namespace
         .api::<Pod>()
         .list(&ListParams::default().labels(selector))

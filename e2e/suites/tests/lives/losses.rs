@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
 use kube::{
@@ -44,7 +44,7 @@ impl Life {
         if self.away.as_ref() == Some(&name) {
             self.let_member_return().await?;
         }
-        self.is_gone(&pod).await?;
+        self.namespace.killed_pod_is_gone(&pod).await?;
         self.data.copies.remove(&name);
         if !self
             .data
@@ -159,18 +159,6 @@ impl Life {
         }
         self.allow_asynchronous_loss(began).await;
         Ok(())
-    }
-
-    async fn is_gone(&self, pod: &Pod) -> Result<()> {
-        eventually(WAIT_MAX, "the killed pod is gone", async || {
-            let found = self.namespace.api::<Pod>().get_opt(&pod.name_any()).await?;
-            ensure!(
-                found.and_then(|found| found.uid()) != pod.uid(),
-                "it is there"
-            );
-            Ok(())
-        })
-        .await
     }
 
     async fn set_finalizers(&self, pod: &str, finalizers: &[&str]) -> Result<()> {

@@ -6,10 +6,9 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
-use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use orlop_crds::{Reason, Remedy, RemedyType, RootCause};
-use orlop_suites::{Operator, lives::get, readiness, soak_value};
+use orlop_suites::{Operator, database::is_ready, lives::get, readiness, soak_value};
 use tokio::{process::Command, time::sleep};
 
 use crate::life::Life;
@@ -169,14 +168,4 @@ impl Life {
         ]);
         cluster.run(shell, line, patience()?).await.map(drop)
     }
-}
-
-fn is_ready(pod: &Pod) -> bool {
-    let mut conditions = pod
-        .status
-        .iter()
-        .flat_map(|status| &status.conditions)
-        .flatten();
-    pod.metadata.deletion_timestamp.is_none()
-        && conditions.any(|condition| condition.type_ == "Ready" && condition.status == "True")
 }
