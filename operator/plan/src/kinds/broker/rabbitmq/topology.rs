@@ -194,8 +194,9 @@ impl Topology {
         self.queues.push(queue.to_owned());
     }
 
-    /// Compares the topology with the state of the broker. Policies come before their queues,
-    /// because a message gets its time to live when it enters the queue.
+    /// Compares the topology with the state of the broker. A policy comes before its queue, because a
+    /// message gets its time to live when it enters the queue. Nothing comes between them: an external broker
+    /// may be another BrokerTier, which deletes policies without a queue.
     pub(crate) fn diff(&self, reading: &BrokerReading) -> TopologyDiff {
         let mut actions = Vec::new();
         let is_own = self.has_own_broker();
@@ -208,7 +209,7 @@ impl Topology {
             let name = OWN_QUEUES.to_owned();
             actions.push(Action::PutPolicy { name, policy });
         }
-        actions.extend(self.missing_policies(reading));
+        actions.extend(self.outdated_policies(reading));
         // On an external broker, a policy without a queue may be from another application, which is about
         // to create that queue.
         if is_own {
@@ -218,7 +219,10 @@ impl Topology {
         for name in &self.queues {
             match reading.queues.get(name) {
                 None if serves_refused_queue(name, reading) => (),
-                None => actions.push(Action::DeclareQueue { name: name.clone() }),
+                None => {
+                    actions.extend(self.put_policy(name));
+                    actions.push(Action::DeclareQueue { name: name.clone() });
+                }
                 Some(queue) => {
                     conflicts.extend(conflict(queue).map(|found| (name.clone(), found)));
                 }
@@ -270,16 +274,13 @@ impl Topology {
         !self.users.is_empty()
     }
 
-    /// Whether a queue gets Orlop's policy, or the present version of it.
+    /// Whether an existing queue gets Orlop's policy, or the present version of it.
     ///
     /// On an external broker, a queue with Orlop's policy may belong to another application, whose
     /// settings the defaults must not replace. Clients of Orlop's own broker cannot set policies, so
     /// there only the expiry of dead letters could do harm.
     fn sets_policy(&self, queue: &str, purpose: Purpose, reading: &BrokerReading) -> bool {
         let (is_own_broker, is_own_queue) = (self.has_own_broker(), has_own_policy(queue, reading));
-        if !reading.queues.contains_key(queue) {
-            return !serves_refused_queue(queue, reading);
-        }
         match purpose {
             Purpose::Jobs => is_own_broker || is_own_queue,
             Purpose::Retries { is_declared } => is_own_broker || (is_own_queue && is_declared),
@@ -307,29 +308,37 @@ impl Topology {
         users.chain(permissions)
     }
 
-    fn missing_policies(&self, reading: &BrokerReading) -> impl Iterator<Item = Action> {
-        self.policies
-            .iter()
-            .filter_map(|(queue, (purpose, policy))| {
-                let name = policy_name(queue);
-                let differs = reading.policies.get(&name) != Some(policy);
-                (differs && self.sets_policy(queue, *purpose, reading)).then(|| Action::PutPolicy {
-                    name,
-                    policy: policy.clone(),
-                })
-            })
+    /// For the queues that exist.
+    fn outdated_policies(&self, reading: &BrokerReading) -> impl Iterator<Item = Action> {
+        let outdated = self.policies.iter().filter(|(queue, (purpose, policy))| {
+            reading.queues.contains_key(*queue)
+                && reading.policies.get(&policy_name(queue)) != Some(policy)
+                && self.sets_policy(queue, *purpose, reading)
+        });
+        outdated.filter_map(|(queue, _)| self.put_policy(queue))
+    }
+
+    fn put_policy(&self, queue: &str) -> Option<Action> {
+        Some(Action::PutPolicy {
+            name: policy_name(queue),
+            policy: self.policies.get(queue)?.1.clone(),
+        })
     }
 
     /// Orlop's policies for queues that are neither declared nor exist. While a queue exists it
     /// keeps its policy, so that its messages still expire or return.
     fn unused_policies(&self, reading: &BrokerReading) -> impl Iterator<Item = Action> {
-        let is_unused = |name: &&String| {
-            name.strip_prefix(PREFIX).is_some_and(|queue| {
-                !self.policies.contains_key(queue) && !reading.queues.contains_key(queue)
-            })
-        };
-        let unused = reading.policies.keys().filter(is_unused);
-        unused.map(|name| Action::DeletePolicy { name: name.clone() })
+        let queues = reading
+            .policies
+            .keys()
+            .filter_map(|name| name.strip_prefix(PREFIX));
+        let unused = queues.filter(|queue| {
+            !self.policies.contains_key(*queue) && !reading.queues.contains_key(*queue)
+        });
+        unused.map(|queue| Action::DeletePolicy {
+            name: policy_name(queue),
+            queue: queue.to_owned(),
+        })
     }
 }
 

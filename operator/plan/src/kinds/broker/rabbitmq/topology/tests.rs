@@ -43,7 +43,7 @@ fn perform(reading: &mut BrokerReading, action: Action) {
         Action::PutPolicy { name, policy } => {
             reading.policies.insert(name, policy);
         }
-        Action::DeletePolicy { name } => {
+        Action::DeletePolicy { name, .. } => {
             reading.policies.remove(&name);
         }
         Action::DeclareQueue { name } => {
@@ -126,8 +126,9 @@ fn deleted_queues_policies_and_users_are_created_again() {
     without[2].users.clear();
     without[3].permissions.clear();
     without[4].vhosts.clear();
-    for mut reading in without {
-        assert_eq!(topology.diff(&reading).actions.len(), 1);
+    // A queue always gets its policy first.
+    for (mut reading, actions) in without.into_iter().zip([2, 1, 1, 1, 1]) {
+        assert_eq!(topology.diff(&reading).actions.len(), actions);
         apply_all(&topology, &mut reading);
         assert_eq!(reading, whole);
     }
@@ -173,7 +174,10 @@ fn a_queue_that_is_no_longer_declared_keeps_its_policy_until_it_is_deleted() {
     let name = "orlop.jobs.retry.3".to_owned();
     assert_eq!(
         fewer.diff(&reading).actions,
-        [Action::DeletePolicy { name }]
+        [Action::DeletePolicy {
+            name,
+            queue: "jobs.retry.3".to_owned()
+        }]
     );
 }
 
