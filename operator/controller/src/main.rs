@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use clap::Parser as _;
 use orlop_controller::{Args, Operator};
-use orlop_telemetry::{logs, shutdown};
+use orlop_telemetry::{logs, open_files, shutdown};
 
 #[tokio::main]
 async fn main() -> ExitCode {
@@ -24,6 +24,7 @@ async fn main() -> ExitCode {
 }
 
 async fn run(args: Args) -> anyhow::Result<()> {
+    open_files::raise_limit();
     let stop = shutdown::on_signal().context("failed to install the signal handlers")?;
     let config = kube::Config::infer()
         .await

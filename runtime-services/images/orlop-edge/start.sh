@@ -27,4 +27,7 @@ printf 'resolver%s valid=%s;\nresolver_timeout 2s;\n' \
 # Each request allocates a buffer of 40 KiB. By default, malloc returns freed memory to the kernel
 # above 128 KiB, and requests it again for the next requests.
 export MALLOC_TRIM_THRESHOLD_=8388608
+# containerd 2 allows 1,024 open files, and each connection needs one. Debian's shell has these options.
+# shellcheck disable=SC3045
+[ "$(ulimit -Sn)" -ge 65536 ] || ulimit -Sn 65536 2> /dev/null || ulimit -Sn "$(ulimit -Hn)"
 exec /usr/sbin/nginx -e stderr -c "${ORLOP_EDGE_CONFIG:-/etc/orlop/edge/nginx.conf}"

@@ -44,4 +44,7 @@ leave_metadata_store() {
 if has_empty_volume && [ -f "${RABBITMQ_CONFIG_FILE:-}" ]; then
     leave_metadata_store
 fi
+# containerd 2 allows 1,024 open files, and each connection needs one. Debian's shell has these options.
+# shellcheck disable=SC3045
+[ "$(ulimit -Sn)" -ge 65536 ] || ulimit -Sn 65536 2> /dev/null || ulimit -Sn "$(ulimit -Hn)"
 exec /usr/lib/rabbitmq/bin/rabbitmq-server "$@"

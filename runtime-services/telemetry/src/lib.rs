@@ -7,6 +7,7 @@
 pub mod build;
 pub mod health;
 pub mod logs;
+pub mod open_files;
 pub mod process;
 pub mod program;
 mod server;

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use thiserror::Error;
 use tokio_util::sync::CancellationToken;
 
-use crate::{logs, shutdown};
+use crate::{logs, open_files, shutdown};
 
 /// Runs `work` until it returns. SIGTERM and SIGINT cancel its token.
 ///
@@ -25,6 +25,7 @@ pub async fn run<E: fmt::Display>(
         eprintln!("{error}");
         return ExitCode::FAILURE;
     }
+    open_files::raise_limit();
     let stop = match shutdown::on_signal() {
         Ok(stop) => stop,
         Err(error) => {

@@ -247,6 +247,10 @@ impl<'a> Components<'a> {
             directory.join("cni/10-orlop.conflist"),
             &config::cni(self.layout, self.like, node),
         )?;
+        let container = config::write(
+            directory.join(config::CONTAINER_FILE),
+            &config::container()?,
+        )?;
         let settings = config::write(
             directory.join("containerd.toml"),
             &config::containerd(self.layout, node),
@@ -262,7 +266,11 @@ impl<'a> Components<'a> {
             netns: Some(network::netns(node)),
             cgroup: Some(config::runtime_cgroup(node)),
         };
-        program.digest = digest(&program, &self.containerd_version, &[cni, settings])?;
+        program.digest = digest(
+            &program,
+            &self.containerd_version,
+            &[cni, container, settings],
+        )?;
         Ok(program)
     }
 

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+use rustix::process::{Resource, getrlimit};
 use serde_json::{Value, json};
 
 use super::addresses::{API_PORT, Family};
@@ -12,7 +13,7 @@ use super::files::write_atomically;
 use super::layout::{Layout, Node};
 use super::like::Like;
 use super::{cgroup, pki};
-use crate::command::output_with_input;
+use crate::command::{output, output_with_input};
 
 /// The full name. containerd adds `docker.io/` to short names and then does not find them.
 pub(crate) const PAUSE_IMAGE: &str = "docker.io/orlop/pause:local";
@@ -174,6 +175,21 @@ pub(super) fn cni(layout: &Layout, like: &Like, node: Node) -> String {
     }))
 }
 
+/// File in the directory of a node with the settings of [`container`].
+pub(crate) const CONTAINER_FILE: &str = "container.json";
+
+/// containerd's default settings of a container, with the soft limit of open files that containerd 2 gives it.
+pub(crate) fn container() -> anyhow::Result<String> {
+    let default = output(
+        Command::new("ctr").args(["oci", "spec"]),
+        Duration::from_secs(30),
+    )?;
+    let mut spec: Value = serde_json::from_str(&default)?;
+    let hard = getrlimit(Resource::Nofile).maximum;
+    spec["process"]["rlimits"] = json!([{"type": "RLIMIT_NOFILE", "soft": 1024, "hard": hard}]);
+    Ok(spec.to_string())
+}
+
 pub(crate) fn containerd(layout: &Layout, node: Node) -> String {
     let directory = layout.node_dir(node);
     format!(
@@ -209,6 +225,7 @@ disabled_plugins = [
 
     [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
       runtime_type = "io.containerd.runc.v2"
+      base_runtime_spec = "{base}"
 
       [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
         SystemdCgroup = false
@@ -225,6 +242,7 @@ disabled_plugins = [
         state = layout.containerd_state(node).display(),
         socket = layout.containerd_socket(node).display(),
         opt = directory.join("opt").display(),
+        base = directory.join(CONTAINER_FILE).display(),
         runc = directory.join("runc").display(),
         cni = directory.join("cni").display(),
         registries = registries(layout).display(),
