@@ -1,11 +1,11 @@
 //! Commands of the operator on simulated nodes, and the rules that no command may violate.
 
-use orlop_plan::cache::{Action, action::Command, reading::NodeId, slots::SlotRange};
+use orlop_plan::cache::{Action, action::Command, reading::NodeId, slots::Slots};
 
 use crate::{
     cluster::{Address, SimulatedCluster},
     node::{BAN, NODE_TIMEOUT},
-    slots::{Data, keys_in, of_range, overlap},
+    slots::{Data, keys_in, overlap},
 };
 
 impl SimulatedCluster {
@@ -30,7 +30,7 @@ impl SimulatedCluster {
                 self.process(at).meeting.insert(address, now);
                 Ok(())
             }
-            Command::AddSlots(range) => self.add_slots(at, *range),
+            Command::AddSlots(slots) => self.add_slots(at, slots.clone()),
             Command::Replicate(primary) => self.replicate_by_order(at, primary),
             Command::Forget(gone) => self.forget(at, gone),
             Command::Failover => {
@@ -93,14 +93,15 @@ impl SimulatedCluster {
         Ok(())
     }
 
-    fn add_slots(&mut self, at: usize, range: SlotRange) -> Result<(), String> {
-        let slots = of_range(range);
+    fn add_slots(&mut self, at: usize, slots: Slots) -> Result<(), String> {
         if self.nodes[at].volume.owners(&slots).next().is_some() {
             return Err("slot is busy".to_owned());
         }
         let name = self.nodes[at].name.clone();
         let had = self.own().find(|node| {
-            let has_slots = node.volume.me().slots.intersects(range);
+            let has_slots = slots
+                .ranges()
+                .any(|range| node.volume.me().slots.intersects(range));
             node.name != name && has_slots || keys_in(&slots).any(|key| node.volume.data[key] > 0)
         });
         if let Some(had) = had {
@@ -108,6 +109,10 @@ impl SimulatedCluster {
                 "{name} got slots that {} owns or has data of",
                 had.name
             ));
+        }
+        // The user has accepted that these keys are lost.
+        for key in keys_in(&slots).filter(|_| self.shape.promotion.is_some()) {
+            (self.replicated[key], self.written[key]) = (0, 0);
         }
         self.nodes[at].volume.me_mut().slots = slots;
         Ok(())

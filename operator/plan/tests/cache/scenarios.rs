@@ -82,21 +82,25 @@ fn a_node_that_lost_its_volume_becomes_a_replica_of_its_shard() {
 }
 
 #[test]
-fn the_loss_of_all_volumes_of_a_shard_is_reported_and_its_slots_stay() {
+fn a_shard_without_any_volume_starts_empty_only_when_the_user_accepts_that_loss() {
     let mut simulation = formed();
-    let lost: Vec<_> = (0..simulation.cluster.nodes.len())
-        .filter(|at| {
-            let node = &simulation.cluster.nodes[*at];
-            !node.is_foreign && node.shard == 1
-        })
-        .collect();
-    for at in lost {
-        simulation.cluster.lose_volume(at);
+    for shards in [&[1][..], &[1], &[0, 2], &[0, 1, 2]] {
+        for at in 0..simulation.cluster.nodes.len() {
+            let node = &simulation.cluster.nodes[at];
+            if !node.is_foreign && shards.contains(&node.shard) {
+                simulation.cluster.lose_volume(at);
+            }
+        }
+        simulation.until_ready(120_000).unwrap_err();
+        assert_eq!(simulation.cluster.violation, None);
+        let Some(CacheCause::DataLost { shard, promotion }) = cause(&simulation) else {
+            panic!("{shards:?}: {:?}", cause(&simulation));
+        };
+        assert_eq!(shard, shards[0]);
+        simulation.check_quiet(60_000).unwrap();
+        simulation.cluster.shape.promotion = Some(promotion);
+        simulation.until_ready(300_000).unwrap();
     }
-    assert!(simulation.until_ready(120_000).is_err());
-    assert_eq!(simulation.cluster.violation, None);
-    assert_eq!(cause(&simulation), Some(CacheCause::DataLost { shard: 1 }));
-    simulation.check_quiet(60_000).unwrap();
 }
 
 #[test]

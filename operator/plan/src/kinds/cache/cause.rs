@@ -66,8 +66,8 @@ pub enum CacheCause {
     ShardDown { shard: u16, pods: Vec<String> },
     /// The primaries that answer are no majority, so no replica can be promoted.
     NoMajority { primaries: usize, shards: usize },
-    /// The volumes with a shard's data do not exist any more.
-    DataLost { shard: u16 },
+    /// The volumes with a shard's data do not exist any more. `promotion` lets it start empty.
+    DataLost { shard: u16, promotion: Promotion },
     /// Two volumes contain the same node identity.
     DuplicateIdentity { one: String, other: String },
     /// Two nodes belong to different clusters, which both contain data.
@@ -210,9 +210,12 @@ impl CacheCause {
                     ),
                 )
             }
-            Self::DataLost { .. } => {
-                Fix::outside("delete the cache with its volumes and create it again")
-            }
+            Self::DataLost { promotion, .. } => Fix::run(
+                [promote(promotion)],
+                format!(
+                    "bring back a volume, or let the shard start empty with the annotation `{annotation}: {promotion}` on the CacheTier"
+                ),
+            ),
             Self::OwnersMissing => Fix::change(
                 "shards",
                 "set `shards` and `replicasPerShard` to their earlier values, so that the volumes with these slots are used again",
@@ -312,7 +315,7 @@ impl fmt::Display for CacheCause {
                 f,
                 "{primaries} of {shards} primaries answer, which is no majority to promote a replica"
             ),
-            Self::DataLost { shard } => write!(
+            Self::DataLost { shard, .. } => write!(
                 f,
                 "the volumes with the data of shard {shard} do not exist any more"
             ),

@@ -187,11 +187,11 @@ impl<'a> ClusterView<'a> {
         self.live.windows(2).all(is_same)
     }
 
-    /// Whether no node that answers claims the lost slots, so that waiting cannot bring them back.
-    pub(super) fn has_lasting_loss(&self) -> bool {
+    /// The slots that no node that answers claims. If all nodes answer, waiting cannot bring them back.
+    pub(super) fn unclaimed_slots(&self) -> Slots {
         let claimed: Vec<_> = self.live.iter().map(LiveNode::slots).collect();
         let claimed: Slots = claimed.iter().flat_map(Slots::ranges).collect();
-        claimed.len() < u32::from(SLOTS)
+        claimed.others()
     }
 
     /// Whether the nodes agree, and no slot is being moved.
@@ -313,7 +313,7 @@ impl<'a> LiveNode<'a> {
     }
 
     /// The members with slots in its view.
-    fn owners(&self) -> impl Iterator<Item = (&'a NodeId, &'a Slots)> + use<'a> {
+    pub(super) fn owners(&self) -> impl Iterator<Item = (&'a NodeId, &'a Slots)> + use<'a> {
         let members = self.view.members.iter();
         let members = members.filter(|(_, member)| !member.slots.is_empty());
         members.map(|(id, member)| (id, &member.slots))

@@ -331,7 +331,10 @@ fn assign_slots(cluster: &ClusterView<'_>, formation: &Formation) -> Result<(), 
                 if node.has_slots() || node.view.replication != Replication::Primary {
                     return Err(CacheCause::Converging.into());
                 }
-                actions.push(command(node, Command::AddSlots(slots)));
+                actions.push(command(
+                    node,
+                    Command::AddSlots([slots].into_iter().collect()),
+                ));
             }
         }
     }

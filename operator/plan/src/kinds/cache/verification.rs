@@ -83,7 +83,9 @@ fn check_primary(cluster: &ClusterView<'_>, shard: u16) -> Result<(), Pending> {
         }
         // The owner of the lost slots may be among the nodes of another shard.
         SlotOwner::Unassigned if !cluster.is_complete() => return Ok(()),
-        SlotOwner::Unassigned if cluster.has_lasting_loss() => CacheCause::DataLost { shard },
+        SlotOwner::Unassigned if !cluster.unclaimed_slots().is_empty() => {
+            return start_empty(cluster, shard);
+        }
         SlotOwner::Unassigned
         | SlotOwner::One(_)
         | SlotOwner::Spreading(_)
@@ -91,6 +93,38 @@ fn check_primary(cluster: &ClusterView<'_>, shard: u16) -> Result<(), Pending> {
         SlotOwner::Split => CacheCause::SplitSlots { shard },
     };
     Err(cause.into())
+}
+
+/// All volumes of a shard are lost. Its new primary gets the slots only if the user accepts that, because the
+/// old volumes may come back. The other nodes must forget the old owner first.
+fn start_empty(cluster: &ClusterView<'_>, shard: u16) -> Result<(), Pending> {
+    let Some(leader) = cluster.leader(shard) else {
+        return Err(CacheCause::Converging.into());
+    };
+    // An empty shard has no epoch. A hash of the identity of its node differs after each loss.
+    let identity = leader.view.id.as_str().bytes();
+    let promotion = Promotion {
+        pod: leader.name.clone(),
+        epoch: identity.fold(0, |hash, digit| (hash * 31 + u64::from(digit)) % 1_000_000),
+    };
+    if cluster.shape.promotion.as_ref() != Some(&promotion) {
+        return Err(CacheCause::DataLost { shard, promotion }.into());
+    }
+    let owners = cluster
+        .live
+        .iter()
+        .flat_map(|node| node.owners().map(move |(id, _)| (node, id)));
+    let lost = owners.filter(|(_, id)| cluster.by_id(id).is_none());
+    let forget = lost.map(|(node, id)| command(node, Command::Forget(id.clone())));
+    act(forget.collect(), CacheCause::RemovingLostNodes)?;
+    let slots = cluster.unclaimed_slots();
+    if cluster.known_slots().others() != slots {
+        return Err(CacheCause::Converging.into());
+    }
+    act(
+        vec![command(leader, Command::AddSlots(slots))],
+        CacheCause::AssigningSlots,
+    )
 }
 
 fn shard_down(cluster: &ClusterView<'_>, shard: u16) -> CacheCause {

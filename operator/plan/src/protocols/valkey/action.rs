@@ -3,7 +3,10 @@
 
 use std::{fmt, net::IpAddr};
 
-use super::{reading::NodeId, slots::SlotRange};
+use super::{
+    reading::NodeId,
+    slots::{SlotRange, Slots},
+};
 
 /// One command to one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,7 +31,7 @@ pub enum Command {
     /// `CLUSTER MEET`. Gives the node the address of another one.
     Meet(NodeRef),
     /// `CLUSTER ADDSLOTSRANGE`. Assigns slots that have no owner.
-    AddSlots(SlotRange),
+    AddSlots(Slots),
     /// `CLUSTER REPLICATE`.
     Replicate(NodeId),
     /// `CLUSTER FORGET`. Removes an identity whose volume does not exist any more.
@@ -70,11 +73,15 @@ impl Command {
             Self::Meet(peer) => {
                 vec!["MEET".into(), peer.address.to_string(), port.to_string()]
             }
-            Self::AddSlots(range) => vec![
-                "ADDSLOTSRANGE".into(),
-                range.first().to_string(),
-                range.last().to_string(),
-            ],
+            Self::AddSlots(slots) => {
+                let ends = slots
+                    .ranges()
+                    .flat_map(|range| [range.first(), range.last()]);
+                ["ADDSLOTSRANGE".into()]
+                    .into_iter()
+                    .chain(ends.map(|slot| slot.to_string()))
+                    .collect()
+            }
             Self::Replicate(primary) => vec!["REPLICATE".into(), primary.to_string()],
             Self::Forget(lost) => vec!["FORGET".into(), lost.to_string()],
             Self::Failover => vec!["FAILOVER".into()],
@@ -104,7 +111,10 @@ impl fmt::Display for Action {
         match &self.command {
             Command::SetConfigEpoch(epoch) => write!(f, "set epoch {epoch} on {node}"),
             Command::Meet(peer) => write!(f, "connect {node} to {}", peer.name),
-            Command::AddSlots(range) => write!(f, "assign slots {range} to {node}"),
+            Command::AddSlots(slots) => {
+                let ranges: Vec<_> = slots.ranges().map(|range| range.to_string()).collect();
+                write!(f, "assign slots {} to {node}", ranges.join(","))
+            }
             Command::Replicate(primary) => write!(f, "make {node} a replica of {primary}"),
             Command::Forget(lost) => write!(f, "remove lost node {lost} from {node}"),
             Command::Failover => write!(f, "fail over to {node} with the consent of its primary"),
@@ -141,7 +151,7 @@ mod tests {
         let all = [
             Command::SetConfigEpoch(1),
             Command::Meet(peer.clone()),
-            Command::AddSlots(SlotRange::of_shard(0, 3)),
+            Command::AddSlots([SlotRange::of_shard(0, 3)].into_iter().collect()),
             Command::Replicate(id.clone()),
             Command::Forget(id),
             Command::Failover,

@@ -94,6 +94,18 @@ impl Slots {
         self.0.iter().copied()
     }
 
+    /// All slots that are not in this set.
+    pub(crate) fn others(&self) -> Self {
+        let firsts = [0]
+            .into_iter()
+            .chain(self.ranges().map(|range| range.last + 1));
+        let ends = self.ranges().map(|range| range.first).chain([SLOTS]);
+        let gaps = firsts
+            .zip(ends)
+            .filter_map(|(first, end)| SlotRange::new(first, end.checked_sub(1)?));
+        gaps.collect()
+    }
+
     /// The end of the last range, with at most `count` slots.
     pub(crate) fn last(&self, count: u32) -> Option<SlotRange> {
         let range = self.0.last()?;

@@ -141,7 +141,7 @@ impl DataServices {
         let node = self.node_mut(id);
         match command {
             Command::SetConfigEpoch(epoch) => node.epoch = *epoch,
-            Command::AddSlots(range) => node.slots = [*range].into_iter().collect(),
+            Command::AddSlots(slots) => node.slots = slots.clone(),
             Command::Replicate(primary) => node.primary = Some(primary.clone()),
             Command::Forget(lost) => {
                 node.members.remove(lost);
@@ -250,7 +250,7 @@ fn declare(broker: &mut BrokerReading, vhost: &str, action: broker::Action) {
         broker::Action::PutPolicy { name, policy } => {
             broker.policies.insert(name, policy);
         }
-        broker::Action::DeletePolicy { name } => {
+        broker::Action::DeletePolicy { name, .. } => {
             broker.policies.remove(&name);
         }
         broker::Action::DeclareQueue { name } => {
