@@ -333,6 +333,9 @@ crate::status! {
         /// Values in use, including defaults. Absent for an external cache.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub effective: Option<EffectiveCache>,
+        /// Age of the volumes. Absent until the nodes are ready for the first time.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub volumes: Option<crate::tier::VolumeHistory>,
     }
 }
 

@@ -257,6 +257,9 @@ crate::status! {
         /// Values in use, including defaults.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub effective: Option<EffectiveDatabase>,
+        /// Age of the volumes. Absent until the nodes are ready for the first time.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub volumes: Option<crate::tier::VolumeHistory>,
         /// The node that accepts writes, or did so last. Absent until the database has started.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub primary: Option<Primary>,

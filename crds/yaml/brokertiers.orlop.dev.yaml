@@ -878,6 +878,24 @@ spec:
                   type: object
                 maxItems: 64
                 type: array
+              volumes:
+                description: Age of the volumes. Absent until the nodes are ready for the first time.
+                properties:
+                  inUseAt:
+                    description: >-
+                      The claims that had the data when the data service was last ready are not newer
+                      than this.
+                    format: date-time
+                    type: string
+                  lostAt:
+                    description: >-
+                      Time at which all of them were last replaced by empty ones. Absent if that has
+                      never happened.
+                    format: date-time
+                    type: string
+                required:
+                - inUseAt
+                type: object
             type: object
         required:
         - spec

@@ -1093,6 +1093,24 @@ spec:
               summary:
                 description: Number of ready parts and of all parts, for example `3/3`.
                 type: string
+              volumes:
+                description: Age of the volumes. Absent until the nodes are ready for the first time.
+                properties:
+                  inUseAt:
+                    description: >-
+                      The claims that had the data when the data service was last ready are not newer
+                      than this.
+                    format: date-time
+                    type: string
+                  lostAt:
+                    description: >-
+                      Time at which all of them were last replaced by empty ones. Absent if that has
+                      never happened.
+                    format: date-time
+                    type: string
+                required:
+                - inUseAt
+                type: object
             type: object
         required:
         - spec

@@ -28,7 +28,7 @@ impl Life {
                 break;
             }
         }
-        if take(&mut self.data.is_loss_unreported) {
+        if take(&mut self.data.is_loss_unreported) && !self.reports_lost_volumes().await? {
             self.find("the only copy is lost, and no status has said so")
                 .await;
         }
@@ -50,6 +50,14 @@ impl Life {
         self.working = self.manifest.clone();
         (self.is_checked, self.checked_at) = (true, Timestamp::now());
         Ok(())
+    }
+
+    async fn reports_lost_volumes(&self) -> Result<bool> {
+        let tier = self.tier().await?.unwrap_or_default();
+        let lost_at = tier["status"]["volumes"]["lostAt"].as_str();
+        // The times of Kubernetes have whole seconds.
+        let since = self.checked_at - SignedDuration::from_secs(1);
+        Ok(lost_at.map(str::parse::<Timestamp>).transpose()? > Some(since))
     }
 
     async fn check_writes(&mut self) -> Result<()> {

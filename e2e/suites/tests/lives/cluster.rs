@@ -4,9 +4,12 @@ use std::{fs, path::PathBuf};
 
 use anyhow::Result;
 use k8s_openapi::api::core::v1::Pod;
-use kube::{ResourceExt as _, api::ListParams};
+use kube::{
+    Api, ResourceExt as _,
+    api::{ApiResource, DynamicObject, GroupVersionKind, ListParams},
+};
 use orlop_suites::repository;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::life::Life;
 
@@ -31,8 +34,11 @@ impl Life {
     }
 
     pub(crate) async fn object(&self, kind: &str, name: &str) -> Result<Option<Value>> {
-        let named = json!({"apiVersion": "orlop.dev/v1alpha1", "kind": kind, "metadata": {}});
-        let object = self.namespace.api_of(&named).await?.0.get_opt(name).await?;
+        let resource = ApiResource::from_gvk(&GroupVersionKind::gvk("orlop.dev", "v1alpha1", kind));
+        let client = self.namespace.api::<Pod>().into_client();
+        let objects =
+            Api::<DynamicObject>::namespaced_with(client, self.namespace.name(), &resource);
+        let object = objects.get_opt(name).await?;
         Ok(object.map(serde_json::to_value).transpose()?)
     }
 

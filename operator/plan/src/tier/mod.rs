@@ -3,6 +3,7 @@
 pub(crate) mod credentials;
 pub(crate) mod external;
 pub(crate) mod lost_machine;
+pub(crate) mod lost_volumes;
 pub(crate) mod nodes;
 mod rendering;
 pub(crate) mod restarts;

@@ -10,9 +10,9 @@ use k8s_openapi::{
     },
     apimachinery::pkg::{api::resource, apis::meta::v1::ObjectMeta},
 };
-use orlop_crds::{Fix, Quantity, Reason, Remedy, RootCause};
+use orlop_crds::{Fix, Quantity, Reason, Remedy, RootCause, tier::VolumeHistory};
 
-use super::Tier;
+use super::{Tier, lost_volumes};
 use crate::{
     Kind, Object, ObjectName, Observed, Write,
     kube::{labels, metadata, pod_status},
@@ -101,6 +101,7 @@ pub(crate) struct Volumes {
     smaller: Option<Quantity>,
     /// Claims of removed nodes. They are read, but neither changed nor compared with the spec.
     removed: Vec<ObjectName>,
+    history: Option<VolumeHistory>,
 }
 
 impl Volumes {
@@ -125,12 +126,22 @@ impl Volumes {
             wanted: Storage::new(wanted, class),
             recorded,
             removed: Vec::new(),
+            history: None,
         }
     }
 
     /// Has these claims of removed nodes read in each pass, to learn whether they still exist.
     pub(crate) fn with_removed(self, removed: Vec<ObjectName>) -> Self {
         Self { removed, ..self }
+    }
+
+    /// Has the claims read whenever they [may be lost](lost_volumes). `history` is that of the status.
+    pub(crate) fn with_history(self, history: Option<VolumeHistory>) -> Self {
+        Self { history, ..self }
+    }
+
+    pub(super) const fn history(&self) -> Option<&VolumeHistory> {
+        self.history.as_ref()
     }
 
     /// The size that all volumes must reach.
@@ -158,7 +169,7 @@ impl Volumes {
 
     /// The claims to read, of these pods. The operator does not watch claims, so it reads them only
     /// if they may differ from the spec: after a change of it, and in the first pass, because a deleted
-    /// data service may have left them.
+    /// data service may have left them. They are also read after a pod was replaced.
     pub(crate) fn claims(
         &self,
         pods: impl IntoIterator<Item = String>,
@@ -166,7 +177,9 @@ impl Volumes {
     ) -> Vec<ObjectName> {
         let is_reached = self.recorded.as_ref().is_some_and(|it| self.is_wanted(it));
         let has_wanted_templates = templates(observed).all(|template| self.is_wanted(&template));
-        if is_reached && has_wanted_templates && self.smaller_before_start(observed).is_none() {
+        let may_differ = self.smaller_before_start(observed).is_some()
+            || lost_volumes::needs_claims(self.history(), observed);
+        if is_reached && has_wanted_templates && !may_differ {
             return self.removed.clone();
         }
         let claims = pods.into_iter().map(|pod| Self::claim_of(&pod));
@@ -328,7 +341,7 @@ impl Volumes {
     }
 
     /// The claim of a backup server has another size.
-    fn of_nodes<'a>(
+    pub(super) fn of_nodes<'a>(
         &self,
         observed: &'a Observed,
     ) -> impl Iterator<Item = &'a PersistentVolumeClaim> {

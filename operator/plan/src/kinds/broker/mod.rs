@@ -112,6 +112,10 @@ impl Reconcile for BrokerTier {
             Engine::Kafka(kafka) => kafka::plan(pass, kafka),
         };
         tier::lost_machine::explain(&mut report, &broker.tier, observed, now);
+        if let Some(nodes) = broker.nodes() {
+            report.status.volumes =
+                tier::lost_volumes::report(&mut report, &nodes.volumes, observed, now);
+        }
         report.status.flows = flows::of(broker, observed);
         report
     }

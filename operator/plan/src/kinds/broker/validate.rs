@@ -171,6 +171,10 @@ fn nodes(
     let recorded = effective.map(|it| Recorded {
         image: &it.image,
         storage: Storage::new(&it.storage, it.storage_class_name.as_ref()),
+        history: object
+            .status
+            .as_ref()
+            .and_then(|status| status.volumes.clone()),
         members: members(object),
     });
     declared.validate(tier, recorded, &object.spec.pods, settings)

@@ -151,6 +151,8 @@ impl Reconcile for CacheTier {
             Hosting::Own(cache) => {
                 let mut report = plan(&zones::fitted(cache, observed), recorded, observed, now);
                 tier::lost_machine::explain(&mut report, &cache.tier, observed, now);
+                report.status.volumes =
+                    tier::lost_volumes::report(&mut report, &cache.volumes, observed, now);
                 report
             }
             Hosting::External(cache) => external::plan(cache, recorded, observed, now),

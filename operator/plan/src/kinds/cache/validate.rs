@@ -114,7 +114,11 @@ fn own(
     let memory = memory
         .ok_or_else(|| Invalid::new("spec.valkey.memory", "must be a positive amount of bytes"))?;
     let recorded = object.status.as_ref().and_then(|it| it.effective.as_ref());
-    let volumes = sizes::volumes(valkey, memory, recorded)?;
+    let history = object
+        .status
+        .as_ref()
+        .and_then(|status| status.volumes.clone());
+    let volumes = sizes::volumes(valkey, memory, recorded)?.with_history(history);
     let existing_image = recorded
         .filter(|_| valkey.image.is_none())
         .and_then(|recorded| older_default(&recorded.image, &image));

@@ -116,6 +116,12 @@ impl Reconcile for DatabaseTier {
             }
         };
         tier::lost_machine::explain(&mut report, tier, observed, now);
+        let volumes = match &database.engine {
+            Engine::MongoDb(mongodb) => &mongodb.nodes.volumes,
+            Engine::Postgres(postgres) => &postgres.volumes,
+            Engine::External { .. } => return report,
+        };
+        report.status.volumes = tier::lost_volumes::report(&mut report, volumes, observed, now);
         report
     }
 }

@@ -3,6 +3,7 @@
 use orlop_crds::{
     Quantity,
     pod::{Amounts, PodOptions, Resources},
+    tier::VolumeHistory,
 };
 
 use super::Nodes;
@@ -33,6 +34,7 @@ pub(crate) struct NodeSettings<'a> {
 pub(crate) struct Recorded<'a> {
     pub(crate) image: &'a str,
     pub(crate) storage: Storage,
+    pub(crate) history: Option<VolumeHistory>,
     pub(crate) members: u8,
 }
 
@@ -55,12 +57,14 @@ impl NodeSettings<'_> {
         let existing_image = recorded.as_ref().filter(|_| self.image.0.is_none());
         let existing_image = existing_image.and_then(|it| older_default(it.image, &image));
         let recorded_members = recorded.as_ref().map(|it| it.members);
+        let history = recorded.as_ref().and_then(|status| status.history.clone());
         let volumes = Volumes::new(
             self.storage.0,
             &Quantity::new(self.storage.1),
             self.class,
             recorded.map(|it| it.storage),
-        );
+        )
+        .with_history(history);
         let default_memory = Quantity::new(self.default_memory);
         let resources = self.resources.cloned();
         let resources = resources.unwrap_or_else(|| default_resources(&default_memory));

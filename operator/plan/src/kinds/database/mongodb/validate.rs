@@ -24,7 +24,7 @@ const MEMORY_MIN: u64 = 512 << 20;
 #[derive(Clone, Debug)]
 pub(in crate::kinds::database) struct ValidatedMongoDb {
     /// The nodes of the first replica set. Further shards have the same settings.
-    pub(super) nodes: Nodes,
+    pub(in crate::kinds::database) nodes: Nodes,
     /// `None` for a replica set without routers.
     pub(super) shards: Option<u8>,
     /// Each name, as `database.collection`, with its shard key.
@@ -69,6 +69,7 @@ pub(in crate::kinds::database) fn validate(
     let existing = recorded.effective.as_ref().map(|it| Recorded {
         image: &it.image,
         storage: Storage::new(&it.storage, it.storage_class_name.as_ref()),
+        history: recorded.volumes.clone(),
         // MongoDB has the list of the members, and node 0 is always in it.
         members: 1,
     });

@@ -49,7 +49,7 @@ pub(crate) struct ValidatedPostgres {
     pub(super) version: PostgresVersion,
     pub(super) locale: Option<Locale>,
     pub(super) standbys: u8,
-    pub(super) volumes: Volumes,
+    pub(in crate::kinds::database) volumes: Volumes,
     pub(super) resources: Option<Resources>,
     pub(super) pods: PodOptions,
     /// With names in lowercase.
@@ -120,7 +120,8 @@ pub(crate) fn validate(
         &Quantity::new(Postgres::DEFAULT_STORAGE),
         storage_class_name.as_ref(),
         fixed.map(|it| Storage::new(&it.storage, it.storage_class_name.as_ref())),
-    );
+    )
+    .with_history(recorded.volumes.clone());
     let standbys = standbys.unwrap_or(Postgres::DEFAULT_STANDBYS);
     let standbys_max = Names::indices().last().unwrap_or_default();
     let standbys = validation::bounded("spec.postgres.standbys", standbys, 0..=standbys_max)?;
