@@ -5,6 +5,7 @@ use std::{
     io,
     net::{Shutdown, TcpStream},
     os::fd::{AsFd as _, BorrowedFd},
+    pin::pin,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -25,6 +26,9 @@ use crate::config::RabbitMq;
 
 /// Time limit for a connection with its AMQP handshake. A broker under load answers late.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// Time limits for the first attempts to open the TCP connection. A Service keeps a lost node for many seconds,
+/// and the next attempt may reach another one. The last attempt has the whole time, for a slow name server.
+const REACH_TIMEOUTS: [Duration; 3] = [Duration::from_secs(1); 3];
 
 /// Idle time and interval of TCP keep-alive probes. They find a dead connection also while lapin
 /// sends no heartbeats, which is the case after `connection.blocked`.
@@ -127,16 +131,26 @@ impl BrokerConnection {
     pub(crate) async fn open(broker: &RabbitMq, name: &str) -> Result<Self, SessionError> {
         let server = &broker.uri.authority;
         let address = format!("{}:{}", server.host, server.port);
-        let socket = Socket::default();
-        match timeout(CONNECT_TIMEOUT, handshake(broker, name, socket.clone())).await {
-            Ok(Ok(connection)) => Ok(Self { connection, socket }),
-            Ok(Err(source)) => Err(SessionError::Connect { address, source }),
-            Err(_) => {
-                // lapin's thread continues the handshake until the socket is closed.
-                socket.shut_down();
-                Err(SessionError::ConnectTimeout { address })
+        for reach_timeout in REACH_TIMEOUTS.into_iter().chain([CONNECT_TIMEOUT]) {
+            let socket = Socket::default();
+            let mut opening = pin!(handshake(broker, name, socket.clone()));
+            let mut opened = timeout(reach_timeout, &mut opening).await;
+            let is_reached = socket.is_set();
+            if opened.is_err() && is_reached {
+                opened = timeout(CONNECT_TIMEOUT.saturating_sub(reach_timeout), opening).await;
+            }
+            if let Ok(opened) = opened {
+                let connection =
+                    opened.map_err(|source| SessionError::Connect { address, source })?;
+                return Ok(Self { connection, socket });
+            }
+            // lapin's thread continues the handshake until the socket is closed.
+            socket.shut_down();
+            if is_reached {
+                break;
             }
         }
+        Err(SessionError::ConnectTimeout { address })
     }
 
     pub(crate) async fn open_channel(&self) -> Result<Channel, SessionError> {
@@ -208,8 +222,16 @@ struct Socket(Arc<Mutex<Option<TcpStream>>>);
 
 impl Socket {
     fn set(&self, socket: BorrowedFd<'_>) -> io::Result<()> {
+        // Only lapin's thread is left after an attempt was given up.
+        if Arc::strong_count(&self.0) == 1 {
+            return Err(io::ErrorKind::TimedOut.into());
+        }
         *self.lock() = Some(socket.try_clone_to_owned()?.into());
         Ok(())
+    }
+
+    fn is_set(&self) -> bool {
+        self.lock().is_some()
     }
 
     /// Ends the connection for both sides.

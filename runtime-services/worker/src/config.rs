@@ -16,8 +16,9 @@ use thiserror::Error;
 
 use crate::retry::{DEFAULT_MAX_BACKOFF, RetryQueue, RetrySchedule};
 
-/// Heartbeat interval in seconds. Both sides close a connection after two missing heartbeats.
-const HEARTBEAT_SECS: u16 = 10;
+/// Heartbeat interval in seconds. Both sides close a connection after two missing heartbeats, so this
+/// decides how soon a worker leaves a lost node. RabbitMQ advises against less.
+const HEARTBEAT_SECS: u16 = 5;
 
 /// Largest AMQP frame in bytes, half of RabbitMQ's default. lapin allocates 64 frames per
 /// connection, which would be most of a worker's memory with larger frames. Headers must fit into
