@@ -83,9 +83,15 @@ async fn pod_events<'a>(
     namespace: &str,
     pods: impl Iterator<Item = &'a Pod>,
 ) -> Vec<(&'a str, Vec<Event>)> {
-    let names = pods.filter_map(|pod| pod.metadata.name.as_deref());
-    let lists = names.take(OBJECTS_MAX).map(|pod| async move {
-        let selector = format!("involvedObject.kind=Pod,involvedObject.name={pod}");
+    // The pod of a StatefulSet has the name of its predecessor, whose events remain for an hour.
+    let pods = pods.filter_map(|pod| {
+        pod.metadata
+            .name
+            .as_deref()
+            .zip(pod.metadata.uid.as_deref())
+    });
+    let lists = pods.take(OBJECTS_MAX).map(|(pod, uid)| async move {
+        let selector = format!("involvedObject.uid={uid}");
         (pod, events(client, namespace, &selector).await)
     });
     join_all(lists).await
