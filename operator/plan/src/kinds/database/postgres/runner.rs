@@ -11,7 +11,10 @@ use orlop_crds::{
 };
 
 use super::pass::Pass;
-use crate::tier::{self, Rendering, older_default};
+use crate::{
+    kube::pod_status,
+    tier::{self, Rendering, older_default},
+};
 
 /// Name of the image that has the agent. An installation may have another default image.
 const OWN_IMAGE: &str = "orlop-postgres";
@@ -66,11 +69,9 @@ impl Runner {
     pub(super) fn newest(pass: Pass<'_>, is_restoring: bool) -> Self {
         let images = &pass.postgres.images;
         let needs_agent = is_restoring || pass.postgres.needs_agent();
-        // A user's image stays after it has left the spec, unless the agent is needed or it cannot be pulled.
-        let of_user = images
-            .recorded
-            .as_ref()
-            .filter(|_| !tier::needs_image(pass.observed));
+        // A user's image stays after it has left the spec, unless the agent is needed or no node starts with it.
+        let is_broken = tier::needs_image(pass.observed) || all_crash(pass);
+        let of_user = images.recorded.as_ref().filter(|_| !is_broken);
         let of_user = of_user.filter(|_| older_image(pass).is_none() && !needs_agent);
         let of_user = images.declared.as_ref().or(of_user);
         let image = of_user.unwrap_or(&images.default).clone();
@@ -91,6 +92,16 @@ impl Runner {
             ),
         }
     }
+}
+
+/// Whether every node waits for its next start after a crash.
+fn all_crash(pass: Pass<'_>) -> bool {
+    let crashes = |pod| {
+        let mut reasons = pod_status::containers(pod).filter_map(pod_status::waiting);
+        reasons.any(|(reason, _)| reason == "CrashLoopBackOff")
+    };
+    let mut pods = pass.existing().filter_map(|node| pass.pod(node)).peekable();
+    pods.peek().is_some() && pods.all(crashes)
 }
 
 /// The recorded image, if the spec names none and it is an older version of the default.
