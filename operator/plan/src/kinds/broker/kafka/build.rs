@@ -45,7 +45,9 @@ const MEBI: u64 = 1 << 20;
 const START: &str = r#"set -eu
 options="-cp /opt/kafka/libs/* -Dlog4j2.configurationFile=$CONFIG/log4j2.properties"
 set -f
-marker="${DATA%/*}/credentials" present="${NODE_PASSWORD%"${NODE_PASSWORD#??????}"}" earlier=
+marker="${DATA%/*}/credentials"
+present=$(printf %.6s "$NODE_PASSWORD")
+earlier=
 [ ! -e "$marker" ] || read -r earlier < "$marker" || true
 set_password() {
   java $options -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx48m "$tool" \
