@@ -64,6 +64,20 @@ pub fn list(directory: &Path) -> Result<Vec<String>> {
     Ok(names)
 }
 
+/// Size of all files below a directory.
+pub fn size(directory: &Path) -> io::Result<u64> {
+    let of_entry = |entry: io::Result<fs::DirEntry>| {
+        let entry = entry?;
+        let metadata = entry.metadata()?;
+        if metadata.is_dir() {
+            size(&entry.path())
+        } else {
+            Ok(metadata.len())
+        }
+    };
+    fs::read_dir(directory)?.map(of_entry).sum()
+}
+
 /// The context of an error: `failed to open /data`.
 pub fn failed(verb: &str, path: &Path) -> String {
     format!("failed to {verb} {}", path.display())

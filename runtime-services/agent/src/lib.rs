@@ -5,4 +5,5 @@ pub mod files;
 pub mod http;
 pub mod job;
 pub mod metrics;
+pub mod progress;
 pub mod server;

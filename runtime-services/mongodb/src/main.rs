@@ -46,10 +46,7 @@ enum Args {
 async fn main() -> ExitCode {
     let args = Args::parse();
     program::run(logs::Format::Json, "info", async |stop| match args {
-        Args::Store => {
-            let server = Box::pin(server::run(config(CONFIG)?));
-            stop.run_until_cancelled(server).await.unwrap_or(Ok(()))
-        }
+        Args::Store => Box::pin(server::run(config(CONFIG)?, stop.cancelled())).await,
         Args::Restore => report(Box::pin(restore::job(config(CONFIG)?)), stop).await,
         Args::Drill => report(Box::pin(drill::run(config(CONFIG)?)), stop).await,
         Args::Volume => {

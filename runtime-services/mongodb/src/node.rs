@@ -112,6 +112,28 @@ impl Node {
         Ok(rows)
     }
 
+    /// Size of the documents without compression.
+    pub(crate) async fn data_bytes(&mut self) -> Result<u64> {
+        #[derive(serde::Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct Size {
+            data_size: bson::Bson,
+        }
+        let mut bytes = 0;
+        for name in self.databases().await? {
+            let size: Size = self
+                .ask(doc! {"dbStats": 1, "$readPreference": {"mode": "nearest"}, "$db": name})
+                .await?;
+            // MongoDB sends this whole number as a floating-point one.
+            bytes += size
+                .data_size
+                .to_string()
+                .parse::<u64>()
+                .context("failed to read the size of a database")?;
+        }
+        Ok(bytes)
+    }
+
     /// Names of the databases that a dump contains.
     pub(crate) async fn databases(&mut self) -> Result<Vec<String>> {
         let filter = doc! {"name": {"$nin": ["config", "local"]}};

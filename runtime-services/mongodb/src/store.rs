@@ -1,6 +1,6 @@
 //! The files in a store. `rclone` knows volumes, buckets and encryption, and `zstd` compresses each file.
 
-use std::{fs, path::Path, process::Stdio};
+use std::{cell::Cell, fs, path::Path, process::Stdio};
 
 use anyhow::{Context as _, Result};
 use orlop_agent::files;
@@ -223,9 +223,15 @@ impl Upload {
             .context("failed to write to the store")
     }
 
-    pub(crate) async fn copy(&mut self, mut content: ChildStdout) -> Result<()> {
-        let copied = tokio::io::copy(&mut content, &mut self.input).await;
-        copied.map(drop).context("failed to write to the store")
+    /// Counts in `bytes` what it has copied.
+    pub(crate) async fn copy(&mut self, mut content: ChildStdout, bytes: &Cell<u64>) -> Result<()> {
+        loop {
+            let part = tokio::io::copy(&mut (&mut content).take(1 << 20), &mut self.input).await;
+            match part.context("failed to write to the store")? {
+                0 => return Ok(()),
+                copied => bytes.set(bytes.get() + copied),
+            }
+        }
     }
 
     /// `written` is the result of the work that has written the content. If the store has failed, that is

@@ -39,6 +39,8 @@ enum Args {
     Restore,
     /// Restores the newest state and runs a query
     Drill,
+    /// Closes the present file of the log, as Patroni's `before_stop`
+    CloseLog,
     /// Gets one file of the archive, as PostgreSQL's `restore_command`
     Fetch {
         #[command(flatten)]
@@ -67,8 +69,9 @@ async fn main() -> ExitCode {
             match args {
                 Args::Node => Box::pin(node::run(config(CONFIG)?, stop)).await,
                 Args::Store => store::run(config(CONFIG)?, stop).await,
-                Args::Restore => report(recovery::restore(&config(CONFIG)?), stop).await,
-                Args::Drill => report(recovery::drill(&config(CONFIG)?), stop).await,
+                Args::Restore => report(Box::pin(recovery::restore(&config(CONFIG)?)), stop).await,
+                Args::Drill => report(Box::pin(recovery::drill(&config(CONFIG)?)), stop).await,
+                Args::CloseLog => node::last_log::close().await,
                 Args::Fetch { .. } => Ok(()),
             }
         },

@@ -66,12 +66,12 @@ pub(crate) fn configure(own: Options, data: &Path) -> Result<()> {
 }
 
 /// Options with which `side`, `repo1` or `pg1`, is reached at another host.
-pub(crate) fn remote(side: &str, host: &str) -> Options {
+pub(crate) fn remote(side: &str, host: &str, port: u16) -> Options {
     let prefix = format!("{side}-host");
     let mut options = vec![
         option(&prefix, host),
         option(&format!("{prefix}-type"), "tls"),
-        option(&format!("{prefix}-port"), &BACKUP_PORT),
+        option(&format!("{prefix}-port"), &port),
     ];
     options.extend(certificates(&prefix));
     options

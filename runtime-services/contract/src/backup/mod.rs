@@ -93,6 +93,8 @@ pub struct StoreStatus {
     /// The last requested backups that failed, with the causes.
     pub failed: Vec<(String, String)>,
     pub space: Space,
+    /// Address of the server's pod. A PostgreSQL that is deleted sends its last log there.
+    pub address: Option<std::net::IpAddr>,
 }
 
 impl StoreStatus {

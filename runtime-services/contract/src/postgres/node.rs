@@ -76,6 +76,8 @@ pub struct NodeState {
     pub is_empty: bool,
     /// What the volume has, while the node waits for the choice of the [`FIRST_NODE`].
     pub content: Option<Content>,
+    /// On the primary: how far the slowest copy for a standby has come, in steps of ten percent.
+    pub copy_percent: Option<u8>,
     /// Whether the node sends its log to a backup server.
     pub has_archive: bool,
     /// Whether a part of the log has waited too long for the archive.

@@ -9,9 +9,12 @@ use std::{collections::BTreeMap, path::Path, process::Stdio};
 use anyhow::{Context as _, Result, ensure};
 use bson::{Document, RawDocument, doc};
 use jiff::Timestamp;
-use orlop_agent::files;
+use orlop_agent::{files, progress};
 use orlop_contract::mongodb::{RESTORES, RestoreConfig};
-use tokio::process::{ChildStdout, Command};
+use tokio::{
+    process::{ChildStdout, Command},
+    time::Instant,
+};
 
 pub(crate) use self::routing::TABLES as ROUTING_TABLES;
 use self::{apply::Applier, transactions::Transactions};
@@ -157,7 +160,13 @@ async fn load(source: &Source<'_>, shard: &ReplicaSet) -> Result<()> {
     let loaded = Program::start(&mut command, zstd.pipe()?, Stdio::null())?;
     // The pipe must close when its reader ends.
     drop(command);
-    let loaded = loaded.end().await;
+    let total = Some(source.backup.bytes).filter(|_| source.backup.dumps.len() == 1);
+    // The measurement may be dropped in the middle of a command, so it has its own connection.
+    let size = async || {
+        let bytes = Node::open(&shard.primary.host).await?.data_bytes().await?;
+        Ok(progress::copied(bytes, total))
+    };
+    let loaded = progress::of(loaded.end(), size).await;
     rclone.end().await?;
     zstd.end().await.and(loaded)
 }
@@ -250,7 +259,7 @@ async fn apply_all(
     sets: &mut BTreeMap<String, Replay<'_>>,
     store: &Store,
 ) -> Result<()> {
-    let mut name = String::new();
+    let (mut name, mut logged_at) = (String::new(), Instant::now());
     while let Some(document) = slices.next().await? {
         let document = RawDocument::from_bytes(document)?;
         if let Some(next) = document.get("set")?.and_then(bson::RawBsonRef::as_str) {
@@ -260,9 +269,12 @@ async fn apply_all(
         let replay = sets
             .get_mut(&name)
             .context("the log has an unknown replica set")?;
-        replay
-            .reach(document.get_timestamp("ts")?.into(), store)
-            .await?;
+        let position = Position::from(document.get_timestamp("ts")?);
+        if logged_at.elapsed() >= progress::INTERVAL {
+            progress::log(&format!("replayed the log until {}", position.second()));
+            logged_at = Instant::now();
+        }
+        replay.reach(position, store).await?;
         for operation in replay.transactions.operations(document)? {
             replay.applier.add(&operation).await?;
         }

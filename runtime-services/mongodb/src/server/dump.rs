@@ -4,10 +4,11 @@
 //! of that time. `mongodump --oplog` would add the same log, but `mongorestore` cannot replay a change of a
 //! view in it if the collections keep their UUIDs.
 
-use std::{collections::BTreeMap, process::Stdio};
+use std::{cell::Cell, collections::BTreeMap, process::Stdio};
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Result, bail, ensure};
 use bson::{Document, doc, rawdoc};
+use orlop_agent::progress;
 use serde::Deserialize;
 use tokio::process::Command;
 
@@ -48,8 +49,13 @@ pub(super) async fn all(cluster: &mut Cluster, store: &Store, backup: &mut Backu
     }
     for shard in &mut cluster.shards {
         let mut node = source(shard, backup.begun).await?;
-        let bytes = data_bytes(&mut node).await?;
-        dump(&node, store.upload(&backup.dump_path(&shard.name), bytes)?).await?;
+        let bytes = node.data_bytes().await?;
+        dump(
+            &node,
+            store.upload(&backup.dump_path(&shard.name), bytes)?,
+            bytes,
+        )
+        .await?;
 
         // An election that takes back writes in the dump also closes this connection.
         let mut upload = store.upload(&backup.indexes_path(&shard.name), 0)?;
@@ -84,29 +90,8 @@ async fn source(shard: &mut ReplicaSet, after: Position) -> Result<Node> {
     node.send(waits).await.map(|()| node)
 }
 
-/// Size of the documents without compression.
-async fn data_bytes(node: &mut Node) -> Result<u64> {
-    #[derive(Deserialize)]
-    #[serde(rename_all = "camelCase")]
-    struct Size {
-        data_size: bson::Bson,
-    }
-    let mut bytes = 0;
-    for name in node.databases().await? {
-        let size: Size = node
-            .ask(doc! {"dbStats": 1, "$readPreference": {"mode": "nearest"}, "$db": name})
-            .await?;
-        // MongoDB sends this whole number as a floating-point one.
-        bytes += size
-            .data_size
-            .to_string()
-            .parse::<u64>()
-            .context("failed to read the size of a database")?;
-    }
-    Ok(bytes)
-}
-
-async fn dump(node: &Node, mut upload: Upload) -> Result<()> {
+/// `total`: about the size of the dump.
+async fn dump(node: &Node, mut upload: Upload, total: u64) -> Result<()> {
     let mut command = Command::new("mongodump");
     command.args([
         "--archive",
@@ -115,7 +100,9 @@ async fn dump(node: &Node, mut upload: Upload) -> Result<()> {
     ]);
     command.arg(format!("--uri={}", node.uri()));
     let mut mongodump = Program::start(&mut command, Stdio::null(), Stdio::piped())?;
-    let copied = upload.copy(mongodump.output()?).await;
+    let bytes = Cell::new(0);
+    let size = async || Ok(progress::copied(bytes.get(), Some(total)));
+    let copied = progress::of(upload.copy(mongodump.output()?, &bytes), size).await;
     let copied = mongodump.end().await.and(copied);
     upload.end(copied).await
 }

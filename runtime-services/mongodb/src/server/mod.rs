@@ -12,7 +12,7 @@ use orlop_agent::server::{self, Content, Due, Engine};
 use orlop_contract::backup::{Answer, Protected, Search, StoreConfig, StoreProblem};
 use tokio::{
     sync::{Mutex, watch},
-    time::{Instant, sleep},
+    time::{Instant, sleep, timeout},
 };
 
 use crate::{
@@ -34,6 +34,8 @@ const LIST_INTERVAL: Duration = Duration::from_hours(1);
 const EXPIRY_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
 /// Longest wait for the open transactions. MongoDB ends one after a minute.
 const SETTLE_WAIT: Duration = Duration::from_secs(90);
+/// The members stop 5 s after their deletion. The rest is for the upload.
+const LAST_SLICE_MAX: Duration = Duration::from_secs(20);
 const SETTLE_PAUSE: Duration = Duration::from_millis(500);
 
 type Server = server::Server<Backups>;
@@ -67,7 +69,7 @@ enum Work {
     Expire,
 }
 
-pub(crate) async fn run(config: StoreConfig) -> Result<()> {
+pub(crate) async fn run(config: StoreConfig, stop: impl Future<Output = ()>) -> Result<()> {
     let backups = Backups {
         store: Store::open(&config).await?,
         archiver: Mutex::default(),
@@ -81,6 +83,23 @@ pub(crate) async fn run(config: StoreConfig) -> Result<()> {
     tokio::select! {
         ended = server.run() => ended,
         never = keep_archiving(&server) => match never {},
+        () = archive_last_writes(&server, stop) => Ok(()),
+    }
+}
+
+/// Writes one more slice after the stop signal, because the database may be deleted together with this
+/// server. Its names are gone by then, so only the open connections can reach it.
+async fn archive_last_writes(server: &Server, stop: impl Future<Output = ()>) {
+    stop.await;
+    let Some(protected) = &server.config.protects else {
+        return;
+    };
+    let slice = timeout(LAST_SLICE_MAX, archive(server, protected, Duration::ZERO)).await;
+    if let Err(error) = slice.unwrap_or_else(|elapsed| Err(elapsed.into())) {
+        tracing::warn!(
+            error = format!("{error:#}"),
+            "failed to archive the last writes"
+        );
     }
 }
 

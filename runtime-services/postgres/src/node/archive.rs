@@ -4,7 +4,7 @@
 //! empty transaction every minute and closes the file of the log. Then every time up to that commit
 //! can be reached, also in an idle database, and the store alone shows how far it reaches.
 
-use std::{convert::Infallible, future::pending, time::Duration};
+use std::{convert::Infallible, future::pending, process::Output, time::Duration};
 
 use anyhow::Result;
 use jiff::Timestamp;
@@ -26,6 +26,9 @@ const TICK: Duration = Duration::from_secs(2);
 /// Age of a waiting file from which the archive counts as failing. After three failures PostgreSQL
 /// pauses for a minute.
 const LATE_AFTER: Duration = Duration::from_secs(90);
+/// For each file that waits, this directory has one with the same name and the ending [`READY`].
+const MARKS: &str = "pg_wal/archive_status";
+const READY: &str = ".ready";
 
 /// Files of the log that are not archived yet.
 #[derive(Default)]
@@ -43,23 +46,34 @@ impl Waiting {
 
 pub(super) fn waiting(node: &Node) -> Result<Waiting> {
     let mut waiting = Waiting::default();
-    if node.config.backup_host.is_none() {
-        return Ok(waiting);
-    }
-    let directory = node.volume.data().join("pg_wal/archive_status");
-    let names = files::list(&directory)?;
-    for name in names
-        .iter()
-        .filter(|it| it.split('.').next_back() == Some("ready"))
-    {
+    for name in waiting_names(node)? {
+        let mark = node.volume.data().join(MARKS).join(name + READY);
         // PostgreSQL may have archived the file since it was listed.
-        let modified = directory.join(name).metadata().and_then(|it| it.modified());
+        let modified = mark.metadata().and_then(|it| it.modified());
         if let Ok(modified) = modified {
             waiting.files += 1;
             waiting.age = waiting.age.max(modified.elapsed().unwrap_or_default());
         }
     }
     Ok(waiting)
+}
+
+/// Oldest first.
+pub(super) fn waiting_names(node: &Node) -> Result<Vec<String>> {
+    if node.config.backup_host.is_none() {
+        return Ok(Vec::new());
+    }
+    let marks = files::list(&node.volume.data().join(MARKS))?;
+    Ok(marks
+        .iter()
+        .filter_map(|mark| Some(mark.strip_suffix(READY)?.to_owned()))
+        .collect())
+}
+
+/// Archives one file of the log beside PostgreSQL.
+pub(super) async fn push(node: &Node, name: &str) -> Result<Output> {
+    let file = node.volume.data().join("pg_wal").join(name);
+    programs::run(pgbackrest::command("archive-push").arg(file)).await
 }
 
 pub(super) async fn run(node: &Node) -> Infallible {
@@ -135,7 +149,7 @@ async fn complete(node: &Node) -> Result<()> {
         .into_iter()
         .chain(names)
     {
-        let pushed = programs::run(pgbackrest::command("archive-push").arg(log.join(name))).await?;
+        let pushed = push(node, &name).await?;
         // Files are archived in their order, so the store has all older ones too.
         if String::from_utf8_lossy(&pushed.stderr).contains("already exists") {
             break;

@@ -3,15 +3,16 @@
 mod archive;
 mod joining;
 mod kubernetes;
+pub(crate) mod last_log;
 mod monitor;
 mod patroni;
 mod pooler;
 mod settings;
 mod setup;
 
-use std::{convert::Infallible, future::pending, sync::Arc, time::Duration};
+use std::{convert::Infallible, future::pending, net::IpAddr, sync::Arc, time::Duration};
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use axum::{
     Json, Router,
     extract::State,
@@ -22,13 +23,14 @@ use orlop_agent::files;
 use orlop_contract::{
     backup::{STATUS_PATH, Space},
     postgres::{
-        AUTH_DIR, DISCARD_PATH, FLUSH_PATH, NodeConfig, NodeStatus, Role, SUPERUSER_PASSWORD,
+        AUTH_DIR, BACKUP_PORT, DISCARD_PATH, FLUSH_PATH, NodeConfig, NodeStatus, Role,
+        SUPERUSER_PASSWORD,
     },
 };
 use orlop_telemetry::Health;
 use rustix::process::Signal;
 use tokio::{
-    process::Command,
+    process::{Child, Command},
     sync::watch,
     time::{sleep, timeout},
 };
@@ -57,6 +59,8 @@ struct Node {
     volume: Volume,
     status: watch::Sender<NodeStatus>,
     health: Health,
+    /// Last known address of the pod of the backup server.
+    backup_address: watch::Sender<Option<IpAddr>>,
 }
 
 impl Node {
@@ -85,6 +89,7 @@ pub(crate) async fn run(config: NodeConfig, stop: CancellationToken) -> Result<(
         volume: Volume::of_pod().await?,
         status: watch::Sender::default(),
         health: Health::default(),
+        backup_address: watch::Sender::default(),
     });
     let routes = Router::new()
         .route(STATUS_PATH, get(status))
@@ -93,7 +98,10 @@ pub(crate) async fn run(config: NodeConfig, stop: CancellationToken) -> Result<(
         .with_state(Arc::clone(&node));
     let metrics = metrics::OfNode(node.status.subscribe());
     let backup_server = node.config.backup_host.as_ref().map(|host| {
-        pgbackrest::configure(pgbackrest::remote("repo1", host), &node.volume.data())?;
+        pgbackrest::configure(
+            pgbackrest::remote("repo1", host, BACKUP_PORT),
+            &node.volume.data(),
+        )?;
         Ok(pgbackrest::server())
     });
     let pooler = node.config.pool_size.map(pooler::command);
@@ -104,6 +112,7 @@ pub(crate) async fn run(config: NodeConfig, stop: CancellationToken) -> Result<(
         Err(error) = patroni::supervise(&node) => Err(error),
         Err(error) = keep_running(backup_server) => Err(error),
         Err(error) = keep_running(pooler) => Err(error),
+        never = last_log::remember_server(&node) => match never {},
         never = archive::run(&node) => match never {},
     }
 }
@@ -143,18 +152,33 @@ async fn run_once(node: &Node, stop: &CancellationToken) -> Result<()> {
     if let Some(log) = server.stderr.take() {
         tokio::spawn(patroni::copy_log(log));
     }
-    if let Some(status) = stop.run_until_cancelled(server.wait()).await {
-        bail!("the server has ended with {}", status?);
+    let ended = match stop.run_until_cancelled(server.wait()).await {
+        Some(status) => Err(anyhow!("the server has ended with {}", status?)),
+        None => shut_down(node, &mut server, signal).await,
+    };
+    if let Err(error) = last_log::finish(node).await {
+        tracing::warn!(
+            error = format!("{error:#}"),
+            "failed to archive the last files of the log"
+        );
     }
-    // The shutdown refuses clients while it writes the changed buffers. A checkpoint writes most of
-    // them while the clients are still served.
-    if node.role() == Role::Primary
-        && let Err(error) = checkpoint().await
-    {
-        tracing::warn!(error = format!("{error:#}"), "failed to make a checkpoint");
+    ended
+}
+
+async fn shut_down(node: &Node, server: &mut Child, signal: Signal) -> Result<()> {
+    if node.role() == Role::Primary {
+        // The shutdown refuses clients while it writes the changed buffers. A checkpoint writes most of
+        // them while the clients are still served.
+        let (closed, saved) = tokio::join!(last_log::begin(node), checkpoint());
+        if let Err(error) = closed.and(saved) {
+            tracing::warn!(
+                error = format!("{error:#}"),
+                "failed to prepare the shutdown"
+            );
+        }
     }
     tokio::select! {
-        stopped = programs::stop(&mut server, signal) => stopped,
+        stopped = programs::stop(server, signal) => stopped,
         Err(error) = abandon_archive(&node.volume) => Err(error),
     }
 }

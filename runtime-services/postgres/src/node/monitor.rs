@@ -36,7 +36,8 @@ const QUERY: &str = "select
         from pg_stat_wal_receiver where status = 'streaming'),
     case when not pg_is_in_recovery() then (
         select json_object_agg(application_name, greatest(pg_current_wal_lsn() - replay_lsn, 0))
-        from pg_stat_replication where replay_lsn is not null)::text end";
+        from pg_stat_replication where replay_lsn is not null)::text end,
+    (select min(backup_streamed * 10 / nullif(backup_total, 0)) * 10 from pg_stat_progress_basebackup)";
 
 /// One answer of PostgreSQL.
 #[derive(Default)]
@@ -48,6 +49,7 @@ struct Reading {
     applied: Option<String>,
     is_caught_up: bool,
     lag_bytes: BTreeMap<String, u64>,
+    copy_percent: Option<u8>,
 }
 
 #[derive(Default)]
@@ -120,6 +122,10 @@ impl Monitor {
             applied: row.try_get(3)?,
             is_caught_up: behind.is_some_and(|bytes| bytes <= CAUGHT_UP_BYTES),
             lag_bytes: serde_json::from_str(lags.unwrap_or("{}"))?,
+            copy_percent: row
+                .try_get::<_, Option<i64>>(6)?
+                .map(u8::try_from)
+                .transpose()?,
         })
     }
 
@@ -206,6 +212,7 @@ fn publish(node: &Node, reading: Reading) -> Result<()> {
         state.role = reading.role;
         state.space = usage.space();
         state.is_empty = !node.volume.has_data();
+        state.copy_percent = reading.copy_percent;
         state.has_archive = node.config.backup_host.is_some();
         state.is_archive_late = waiting.is_late();
         state.old_data = old_data;

@@ -96,6 +96,7 @@ pub(super) fn command(config: &NodeConfig, cluster: &Patroni) -> Result<Command>
                 "replication": replication,
                 "rewind": replication,
             },
+            "before_stop": config.backup_host.as_ref().map(|_| format!("{} close-log", crate::PROGRAM)),
             "bin_name": {"pg_basebackup": COPY_FILE},
             "basebackup": [{"checkpoint": "fast"}],
             "use_pg_rewind": true,

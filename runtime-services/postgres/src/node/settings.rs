@@ -22,7 +22,9 @@ pub(super) async fn write(node: &Node) -> Result<()> {
     text += &line("ssl_cert_file", &format!("{KEYS_DIR}/{CERTIFICATE}"));
     text += &line("ssl_key_file", &format!("{KEYS_DIR}/{PRIVATE_KEY}"));
     if node.config.backup_host.is_some() {
-        let push = format!("pgbackrest --stanza={STANZA} archive-push %p");
+        // A background process sends all waiting files, two at a time and over the same connections.
+        let push =
+            format!("pgbackrest --stanza={STANZA} --archive-async --process-max=2 archive-push %p");
         text += &line("archive_mode", "on");
         text += &line("archive_command", &push);
     }

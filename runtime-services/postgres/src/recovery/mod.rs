@@ -9,10 +9,10 @@ use std::{path::Path, time::Duration};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use jiff::Timestamp;
-use orlop_agent::files;
+use orlop_agent::{files, progress};
 use orlop_contract::{
     backup::{Answer, Recovery, SEARCH_PATH, Search, Target},
-    postgres::{DATABASE, DrillConfig, Origin, RestoreConfig, SOCKET_DIR, USER},
+    postgres::{BACKUP_PORT, DATABASE, DrillConfig, Origin, RestoreConfig, SOCKET_DIR, USER},
 };
 use tokio::time::{Instant, sleep};
 use tokio_postgres::SimpleQueryMessage;
@@ -132,7 +132,7 @@ async fn search(host: &str) -> Result<Recovery> {
 /// Copies a backup into `directory` and replays the log. `used`: highest timeline of the data that
 /// is replaced.
 async fn download(host: &str, recovery: &Recovery, directory: &Path, used: u32) -> Result<Replay> {
-    pgbackrest::configure(pgbackrest::remote("repo1", host), directory)?;
+    pgbackrest::configure(pgbackrest::remote("repo1", host, BACKUP_PORT), directory)?;
     let mut restore = pgbackrest::command("restore");
     // With this type pgBackRest checks no timeline. The replay has its own settings.
     restore.args([
@@ -141,8 +141,20 @@ async fn download(host: &str, recovery: &Recovery, directory: &Path, used: u32) 
         "--set",
         &recovery.backup,
     ]);
-    let copied = programs::run(&mut restore).await;
+    let size = async || Ok(progress::copied(files::size(directory)?, None));
+    let copied = progress::of(programs::run(&mut restore), size).await;
     copied.context("failed to copy the backup")?;
     files::write(directory.join("postgresql.auto.conf"), "")?;
-    Replay::of_archive(directory, recovery, used).await
+    let position = async || {
+        let control = programs::run(programs::command("pg_controldata").arg(directory)).await?;
+        let control = String::from_utf8_lossy(&control.stdout);
+        let position = control
+            .lines()
+            .find_map(|line| line.strip_prefix("Minimum recovery ending location:"));
+        Ok(format!(
+            "replayed the log until {}",
+            position.context("it has no position")?.trim()
+        ))
+    };
+    progress::of(Replay::of_archive(directory, recovery, used), position).await
 }

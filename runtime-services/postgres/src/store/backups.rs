@@ -1,19 +1,28 @@
 //! Decides when a backup is due, and makes it.
 
-use anyhow::Result;
+use std::time::Duration;
+
+use anyhow::{Context as _, Error, Result, anyhow};
 use jiff::{SignedDuration, Timestamp};
+use orlop_agent::progress;
 use orlop_contract::{
-    backup::{Protected, Schedule},
-    postgres::NodeState,
+    backup::{Protected, STATUS_PATH, Schedule},
+    postgres::{NodeFigures, NodeState, NodeStatus},
 };
+use tokio::time::{Instant, sleep};
 
 use super::catalog::{self, Catalog};
-use crate::{pgbackrest, programs};
+use crate::{http, pgbackrest, programs};
 
 /// Longest time between two full backups. The others store the changes since the last backup.
 const FULL_EVERY_DAYS: u32 = 7;
 /// A backup on a daily schedule does not start at the same second every day.
 const TOLERANCE: SignedDuration = SignedDuration::from_hours(1);
+/// A backup ends when the archive has its log. After a burst of writes that takes much longer than
+/// pgBackRest's default of a minute, so [`archive_ends`] decides when waiting is in vain.
+const ARCHIVE_TIMEOUT: &str = "--archive-timeout=3600";
+const ARCHIVE_CHECK_INTERVAL: Duration = Duration::from_secs(10);
+const STANDSTILL_MAX: Duration = Duration::from_mins(1);
 
 /// A backup is due by its schedule, and after each failover and restore: a failover can leave a gap
 /// in the archive, which only a new backup closes.
@@ -62,9 +71,55 @@ pub(super) async fn make(
     for (name, value) in annotations {
         backup.args(value.map(|value| format!("--annotation={name}={value}")));
     }
-    programs::run(&mut backup).await?;
+    tokio::select! {
+        ended = progress::of(programs::run(backup.arg(ARCHIVE_TIMEOUT)), copied) => ended?,
+        error = archive_ends(&protected.primary_host, primary.timeline) => return Err(error),
+    };
     tracing::info!(is_full, request, "made a backup");
     Ok(())
+}
+
+async fn copied() -> Result<String> {
+    let info = programs::run(pgbackrest::command("info").arg("--output=json")).await?;
+    let info: serde_json::Value = serde_json::from_slice(&info.stdout)?;
+    let bytes = |name| {
+        info.pointer(&format!("/0/status/lock/backup/{name}"))?
+            .as_u64()
+    };
+    Ok(progress::copied(
+        bytes("size-cplt").context("the copy has not begun")?,
+        bytes("size"),
+    ))
+}
+
+/// Returns when the log that a running backup needs cannot be expected any more.
+async fn archive_ends(host: &str, timeline: Option<u32>) -> Error {
+    let (mut last, mut moved_at) = (NodeFigures::default(), Instant::now());
+    while moved_at.elapsed() < STANDSTILL_MAX {
+        sleep(ARCHIVE_CHECK_INTERVAL).await;
+        let status = http::ask_agent(host, STATUS_PATH, None::<&()>).await;
+        // A primary that does not answer counts as standing still.
+        let Ok(NodeStatus { state, figures }) = status else {
+            continue;
+        };
+        if state.timeline.is_some() && state.timeline != timeline {
+            return anyhow!("another node has become the primary");
+        }
+        if state.timeline.is_some() && has_moved(&last, &figures) {
+            moved_at = Instant::now();
+        }
+        last = figures;
+    }
+    anyhow!("the primary has archived none of its waiting log for a minute")
+}
+
+/// Whether the archive has all files, or has got some between two checks. Otherwise the oldest waiting file
+/// has aged by the time between them.
+const fn has_moved(before: &NodeFigures, after: &NodeFigures) -> bool {
+    after.archive_waiting_files == 0
+        || after.archive_waiting_files < before.archive_waiting_files
+        || after.archive_waiting_seconds
+            < before.archive_waiting_seconds + ARCHIVE_CHECK_INTERVAL.as_secs() - 2
 }
 
 #[cfg(test)]
@@ -93,6 +148,18 @@ mod tests {
             is_due(&catalog, &primary, &"0 3 * * *".parse().unwrap(), now),
             needs_full(&catalog, &primary, 30, now),
         )
+    }
+
+    #[test]
+    fn an_archive_that_falls_behind_still_moves_and_a_stopped_one_does_not() {
+        let waiting = |files, seconds| NodeFigures {
+            archive_waiting_files: files,
+            archive_waiting_seconds: seconds,
+            ..NodeFigures::default()
+        };
+        assert!(has_moved(&waiting(200, 90), &waiting(300, 95)));
+        assert!(has_moved(&waiting(200, 90), &waiting(190, 100)));
+        assert!(!has_moved(&waiting(200, 90), &waiting(300, 99)));
     }
 
     #[test]

@@ -5,16 +5,19 @@ mod catalog;
 mod repository;
 mod search;
 
-use std::{convert::Infallible, sync::OnceLock};
+use std::{convert::Infallible, net::IpAddr, sync::OnceLock, time::Duration};
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use jiff::{SignedDuration, Timestamp};
-use orlop_agent::server::{Content, Due, Engine, Server};
+use orlop_agent::{
+    files,
+    server::{Content, Due, Engine, Server},
+};
 use orlop_contract::{
     backup::{Answer, Protected, STATUS_PATH, Search, StoreConfig, StoreProblem, StoreStatus},
     postgres::{FLUSH_PATH, NodeState, NodeStatus, Role},
 };
-use tokio::sync::Mutex;
+use tokio::{net::lookup_host, sync::Mutex, time::sleep};
 use tokio_util::sync::CancellationToken;
 
 use self::{
@@ -35,17 +38,43 @@ struct Store {
 /// Time for which the store is read at each tick while the probe is on its way. It usually takes a second.
 const PROBE_WAIT: SignedDuration = SignedDuration::from_secs(30);
 
+/// Time for which files are accepted after the stop signal. If the database is being deleted, its primary
+/// has got that signal too, and sends its last log.
+const LAST_LOG_WAIT: Duration = Duration::from_secs(8);
+
 pub(crate) async fn run(config: StoreConfig, stop: CancellationToken) -> Result<()> {
     repository::configure(&config)?;
     let server = Server::new(Store::default(), config);
+    let failed = |error: &_| {
+        tracing::warn!(
+            error = format!("{error:#}"),
+            "failed to find the pod's address"
+        );
+    };
+    let address = own_address().await.inspect_err(failed).ok();
     server
         .status
-        .send_modify(|status| status.awaits_backup = true);
+        .send_modify(|status| (status.awaits_backup, status.address) = (true, address));
+    let work = async {
+        stop.run_until_cancelled(Box::pin(server.run()))
+            .await
+            .transpose()?;
+        if server.config.protects.is_some() {
+            sleep(LAST_LOG_WAIT).await;
+        }
+        Ok(())
+    };
     tokio::select! {
-        () = stop.cancelled() => Ok(()),
-        ended = server.run() => ended,
+        ended = work => ended,
         Err(error) = serve_files(&server) => Err(error),
     }
+}
+
+/// The kubelet writes it into `/etc/hosts`.
+async fn own_address() -> Result<IpAddr> {
+    let name = files::read("/proc/sys/kernel/hostname")?;
+    let address = lookup_host((name.trim(), 0)).await?.next();
+    Ok(address.context("its name has none")?.ip())
 }
 
 /// Starts only when the store is known not to belong to another database. A copy of a database

@@ -17,7 +17,7 @@ use orlop_contract::{
         AUTHORITY, Bucket, ENCRYPTION_DIR, PASSPHRASE, S3_DIR, S3_KEY, S3_KEY_ID, STORE_DIR,
         StoreConfig,
     },
-    postgres::DATA_DIR,
+    postgres::{BACKUP_PORT, DATA_DIR},
 };
 use serde::Deserialize;
 use tokio::{
@@ -52,7 +52,11 @@ pub(super) fn configure(config: &StoreConfig) -> Result<()> {
         options.push(option("repo1-cipher-pass", &passphrase));
     }
     if let Some(protected) = &config.protects {
-        options.extend(pgbackrest::remote("pg1", &protected.primary_host));
+        options.extend(pgbackrest::remote(
+            "pg1",
+            &protected.primary_host,
+            BACKUP_PORT,
+        ));
         options.extend([
             option("repo1-retention-full-type", "time"),
             option("repo1-retention-full", &protected.keep_days),

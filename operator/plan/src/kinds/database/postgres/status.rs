@@ -276,7 +276,11 @@ impl View<'_> {
             ),
             None => (Reason::Starting, "the primary is starting"),
         };
-        let message = message.to_owned();
+        let copy = self.states().find_map(|state| state.copy_percent);
+        let message = copy.map_or_else(
+            || message.to_owned(),
+            |percent| format!("a standby has copied {percent} % of the data"),
+        );
         Some(self.at_node(node, Cause::new(reason, message)))
     }
 

@@ -1,0 +1,132 @@
+//! Gets the last writes of a primary into the store, also when its database is being deleted.
+//!
+//! Kubernetes deletes the Service of the backup server before the pods get their stop signal. The server
+//! itself still accepts files for some seconds. So the node remembers the address of the server's pod.
+//! pgBackRest cannot use an address, because it compares the host with the certificate. That certificate
+//! is also valid for `localhost`, from where the agent forwards the connections.
+
+use std::{
+    convert::Infallible,
+    net::{IpAddr, Ipv4Addr},
+    time::Duration,
+};
+
+use anyhow::Result;
+use orlop_contract::{
+    backup::{STATUS_PATH, StoreStatus},
+    postgres::{BACKUP_PORT, Role},
+};
+use tokio::{
+    io::{self, copy_bidirectional},
+    net::{TcpListener, TcpStream},
+    time::{sleep, timeout},
+};
+
+use super::{Node, archive};
+use crate::{http, pgbackrest, sql};
+
+/// Interval in which a primary asks for the address.
+const INTERVAL: Duration = Duration::from_secs(5);
+/// The backup server waits no longer than this.
+const STEP_MAX: Duration = Duration::from_secs(8);
+/// A primary that has lost its lock must stop soon.
+const CLOSE_MAX: Duration = Duration::from_secs(2);
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
+
+pub(super) async fn remember_server(node: &Node) -> Infallible {
+    loop {
+        if let Some(host) = node
+            .config
+            .backup_host
+            .as_ref()
+            .filter(|_| node.role() == Role::Primary)
+        {
+            match http::ask_agent::<StoreStatus>(host, STATUS_PATH, None::<&()>).await {
+                Ok(status) => _ = node.backup_address.send_replace(status.address),
+                // The database's status reports a server that is away.
+                Err(error) => {
+                    tracing::debug!(error = format!("{error:#}"), "no backup server answers");
+                }
+            }
+        }
+        if node.role() == Role::Standby {
+            node.backup_address.send_replace(None);
+        }
+        sleep(INTERVAL).await;
+    }
+}
+
+/// Closes the present file of the log, so that PostgreSQL archives it while it stops.
+pub(super) async fn begin(node: &Node) -> Result<()> {
+    // A further file would only wait behind those that a failing archive has left.
+    if node.config.backup_host.is_none() || node.status.borrow().state.is_archive_late {
+        return Ok(());
+    }
+    reroute(node).await?;
+    timeout(STEP_MAX, archive::heartbeat(true)).await?.map(drop)
+}
+
+/// Patroni's command before it stops PostgreSQL. When its lock and its rights are deleted, it kills the primary
+/// before the pod gets its stop signal.
+pub(crate) async fn close() -> Result<()> {
+    let statement = "select pg_switch_wal() where not pg_is_in_recovery()";
+    let closing = async {
+        Ok(sql::local("postgres")
+            .await?
+            .batch_execute(statement)
+            .await?)
+    };
+    timeout(CLOSE_MAX, closing).await?
+}
+
+/// Sends the files that a primary has left when it ended.
+pub(super) async fn finish(node: &Node) -> Result<()> {
+    let names = archive::waiting_names(node)?;
+    if names.is_empty() || node.backup_address.borrow().is_none() {
+        return Ok(());
+    }
+    reroute(node).await?;
+    let sending = async {
+        for name in names {
+            // PostgreSQL's last push may still run, and the server allows one at a time.
+            while archive::push(node, &name).await.is_err() {
+                sleep(RETRY_PAUSE).await;
+            }
+        }
+    };
+    Ok(timeout(STEP_MAX, sending).await?)
+}
+
+/// Lets all further pushes go through the agent.
+async fn reroute(node: &Node) -> Result<()> {
+    let address = *node.backup_address.borrow();
+    let Some((host, address)) = node.config.backup_host.clone().zip(address) else {
+        return Ok(());
+    };
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+    let through_agent = pgbackrest::remote("repo1", "localhost", listener.local_addr()?.port());
+    // It ends with the agent.
+    tokio::spawn(async move {
+        while let Ok((client, _)) = listener.accept().await {
+            let host = host.clone();
+            tokio::spawn(async move {
+                if let Err(error) = forward(client, &host, address).await {
+                    tracing::debug!(%error, "a connection to the backup server has ended");
+                }
+            });
+        }
+    });
+    pgbackrest::configure(through_agent, &node.volume.data())
+}
+
+/// In an ordinary restart the Service still exists, and the server may have another pod by now.
+async fn forward(mut client: TcpStream, host: &str, address: IpAddr) -> io::Result<()> {
+    let mut server = tokio::select! {
+        Ok(pod) = TcpStream::connect((address, BACKUP_PORT)) => pod,
+        Ok(service) = TcpStream::connect((host, BACKUP_PORT)) => service,
+        else => return Err(io::ErrorKind::HostUnreachable.into()),
+    };
+    client.set_nodelay(true)?;
+    server.set_nodelay(true)?;
+    copy_bidirectional(&mut client, &mut server).await.map(drop)
+}
