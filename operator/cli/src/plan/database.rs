@@ -83,7 +83,7 @@ pub(super) fn expected_mongodb(database: &DatabaseTier) -> Option<Reading> {
             shards,
             ..Cluster::default()
         }),
-        has_direct_clients: false,
+        ..Reading::default()
     })
 }
 

@@ -69,6 +69,8 @@ pub struct Reading {
     pub cluster: Option<Cluster>,
     /// Whether a client is connected to the first shard, and not to a router.
     pub has_direct_clients: bool,
+    /// Size in MiB of the log of changes, for each member that serves clients.
+    pub log_sizes: BTreeMap<(Part, u8), u32>,
 }
 
 /// The nodes of one replica set that have a pod, by their numbers.
@@ -128,8 +130,10 @@ pub enum Node {
 pub enum Role {
     /// Its copy of the configuration does not list it.
     Removed,
-    /// It starts, copies the data, or takes back writes that no majority had.
+    /// It starts, or takes back writes that no majority had.
     Joining,
+    /// It has copied this part of the data, in steps of ten percent.
+    Copying(u8),
     /// No other member still has the changes that it lacks.
     TooStale,
     Secondary,
@@ -183,6 +187,8 @@ pub enum Command {
         password: Password,
         fingerprint: String,
     },
+    /// Gives the log of changes of this member a larger size.
+    ResizeLog { mebibytes: u32 },
     /// For a router. `host` are the members of the replica set, with commas between them.
     AddShard { shard: u8, host: String },
     /// For a router. Each repetition makes a step, and the last one removes the empty shard.

@@ -58,8 +58,11 @@ impl Poll for MongoDbSource {
         for ((node, _), state) in members.into_iter().zip(states) {
             // A member that does not answer may have clients.
             let unknown = self.looks_for_clients && node.part == Part::Shard(0);
-            let (state, has_clients) =
-                state.unwrap_or_else(|failure| (Node::Silent(failure), unknown));
+            let (state, has_clients, log_size) =
+                state.unwrap_or_else(|failure| (Node::Silent(failure), unknown, None));
+            reading
+                .log_sizes
+                .extend(log_size.map(|size| ((node.part, node.index), size)));
             reading.has_direct_clients |= has_clients;
             reading
                 .sets
@@ -77,8 +80,12 @@ async fn in_time<T>(questions: impl Future<Output = Result<T, Error>>) -> Result
     answer.map_err(connection::failure)
 }
 
-/// The state of a member, and whether it has clients if the source asks for that.
-async fn read(source: &MongoDbSource, node: &Address, ip: IpAddr) -> Result<(Node, bool), Error> {
+/// The state of a member, whether it has clients if the source asks for that, and the size of its log.
+async fn read(
+    source: &MongoDbSource,
+    node: &Address,
+    ip: IpAddr,
+) -> Result<(Node, bool, Option<u32>), Error> {
     let mut connection = Connection::to(source, ip).await?;
     let state = state::read(&mut connection).await?;
     let is_asked = source.looks_for_clients && node.part == Part::Shard(0);
@@ -90,8 +97,13 @@ async fn read(source: &MongoDbSource, node: &Address, ip: IpAddr) -> Result<(Nod
         }
     );
     let has_clients = is_asked && serves && state::has_clients(&mut connection).await?;
+    let log_size = if serves {
+        state::log_mebibytes(&mut connection).await?
+    } else {
+        None
+    };
     connection.keep();
-    Ok((state, has_clients))
+    Ok((state, has_clients, log_size))
 }
 
 impl Perform for MongoDbTask {
@@ -193,7 +205,14 @@ async fn request(
                 "customData": {"credentials": fingerprint},
                 "writeConcern": {"w": "majority", "wtimeout": WAIT_SECS * 1000},
             };
-            (true, request)
+            (state::accepts_passwords(connection).await?, request)
+        }
+        Command::ResizeLog { mebibytes } => {
+            let present = state::log_mebibytes(connection).await?;
+            (
+                present < Some(*mebibytes),
+                doc! {"replSetResizeOplog": 1, "size": f64::from(*mebibytes)},
+            )
         }
         Command::AddShard { .. }
         | Command::RemoveShard { .. }

@@ -152,6 +152,7 @@ async fn run(source: &MongoDbSource, ip: IpAddr, command: &Command) -> Result<()
         | Command::Reconfigure { .. }
         | Command::StepDown { .. }
         | Command::RaiseTerm { .. }
+        | Command::ResizeLog { .. }
         | Command::SetUser { .. } => Ok(()),
     }
 }

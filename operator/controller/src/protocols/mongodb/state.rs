@@ -24,6 +24,24 @@ pub(super) struct Status {
     #[serde(default)]
     too_stale: bool,
     members: Vec<Member>,
+    #[serde(rename = "initialSyncStatus")]
+    copy: Option<DataCopy>,
+}
+
+/// The figures are missing until the member has chosen its source.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct DataCopy {
+    approx_total_data_size: u64,
+    approx_total_bytes_copied: u64,
+}
+
+impl DataCopy {
+    fn percent(&self) -> Option<u8> {
+        let tenths =
+            (self.approx_total_bytes_copied * 10).checked_div(self.approx_total_data_size)?;
+        (tenths.min(10) * 10).try_into().ok()
+    }
 }
 
 #[derive(Deserialize)]
@@ -82,6 +100,18 @@ struct Databases {
     databases: Vec<IgnoredAny>,
 }
 
+/// An entry of `listCollections` for a collection of a fixed size.
+#[derive(Deserialize)]
+struct Capped {
+    options: CappedOptions,
+}
+
+#[derive(Deserialize)]
+struct CappedOptions {
+    /// In bytes.
+    size: u64,
+}
+
 /// Answer of `distinct`.
 #[derive(Deserialize)]
 struct Distinct {
@@ -135,7 +165,10 @@ pub(super) async fn read(connection: &mut Connection) -> Result<Node, Error> {
         }
         Some(status) if status.too_stale => Role::TooStale,
         Some(status) if status.my_state == SECONDARY => Role::Secondary,
-        Some(_) => Role::Joining,
+        Some(status) => status
+            .copy
+            .and_then(|copy| copy.percent())
+            .map_or(Role::Joining, Role::Copying),
     };
     Ok(Node::Configured {
         set_id: config.settings.replica_set_id.to_hex(),
@@ -155,9 +188,37 @@ pub(super) async fn credentials(connection: &mut Connection) -> Result<Option<St
     }))
 }
 
+/// A node that was started for a restore does not. It would store a user without its password.
+pub(super) async fn accepts_passwords(connection: &mut Connection) -> Result<bool, Error> {
+    #[derive(Deserialize)]
+    #[serde(rename_all = "camelCase")]
+    struct Parameters {
+        authentication_mechanisms: Vec<String>,
+    }
+    let found: Parameters = connection
+        .ask(doc! {"getParameter": 1, "authenticationMechanisms": 1})
+        .await?;
+    Ok(found
+        .authentication_mechanisms
+        .iter()
+        .any(|name| name.starts_with("SCRAM")))
+}
+
 async fn restores(connection: &mut Connection) -> Result<BTreeSet<String>, Error> {
     let question = doc! {"distinct": RESTORES, "key": "_id", "$db": "config"};
     Ok(connection.ask::<Distinct>(question).await?.values)
+}
+
+/// Size of this member's log of changes.
+pub(super) async fn log_mebibytes(connection: &mut Connection) -> Result<Option<u32>, Error> {
+    let question = doc! {
+        "listCollections": 1,
+        "filter": {"name": "oplog.rs"},
+        "$db": "local",
+        "$readPreference": {"mode": "nearest"},
+    };
+    let log = connection.rows::<Capped>(question).await?.pop();
+    Ok(log.and_then(|log| (log.options.size >> 20).try_into().ok()))
 }
 
 /// Whether a client is connected to this member. `runBy` marks the operations that a router has forwarded.

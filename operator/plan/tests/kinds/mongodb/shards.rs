@@ -172,6 +172,7 @@ impl Shards {
                 .collect(),
             cluster: has_router.then(|| self.cluster.clone()),
             has_direct_clients: self.has_direct_clients,
+            ..Reading::default()
         };
         self.simulation.observed.snapshots.mongodb = Some(answer(reading, self.simulation.now));
     }

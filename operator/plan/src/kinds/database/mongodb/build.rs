@@ -17,17 +17,23 @@ use crate::{
     Observed,
     kinds::database::keys::Keys,
     kube::{pod_status, pods},
-    protocols::mongodb::Part,
-    tier::{DataNodes, Mounted, Rendering},
+    protocols::mongodb::{Command, Part, Reading},
+    tier::{DataNodes, Mounted, Rendering, older_default},
 };
 
 pub(super) const PORTS: [(&str, u16); 1] = [("mongodb", PORT)];
 
 const MEBI: u64 = 1 << 20;
 /// MongoDB's own upper limit for the default size of its log of changes.
-const OPLOG_MEBI_MAX: u64 = 50 * 1024;
+const OPLOG_MEBI_MAX: u32 = 50 * 1024;
+/// MongoDB refuses to change an existing log to a smaller size than this.
+const RESIZED_OPLOG_MEBI_MIN: u32 = 990;
 /// After SIGTERM a primary hands over, and running operations may end within this time.
 const SHUTDOWN_MILLIS: u32 = 5000;
+
+/// Raises the limit of open files, and then becomes the program in its arguments. containerd 2 allows
+/// 1,024, and MongoDB aborts when its clients and collections need more.
+const WITH_MORE_FILES: &str = r#"[ `ulimit -Sn` -ge 65536 ] || ulimit -Sn 65536 2> /dev/null || ulimit -Sn `ulimit -Hn`; exec "$0" "$@""#;
 
 /// Arguments of a node that a Job fills from a backup. No client can log in with a password, and MongoDB
 /// creates no collection for sessions, whose routing tables the Job replaces.
@@ -78,10 +84,16 @@ pub(super) fn stateful_sets(
             .into_iter()
             .chain((set.part != Part::Routers).then_some(KEEPS_EXPIRED));
         let closed = closed.filter(|_| is_closed).map(str::to_owned);
+        let is_new = base.rendering >= Rendering::V3;
+        // Another image than the default one may have no shell.
+        let has_shell = older_default(&base.image, &set.nodes.default_image).is_some();
+        let shell = ["sh", "-c", WITH_MORE_FILES]
+            .into_iter()
+            .filter(|_| is_new && has_shell);
         let node = DataNodes {
-            command: Some(vec![program.to_owned()]),
+            command: Some(shell.chain([program]).map(str::to_owned).collect()),
             args: Some(own.into_iter().chain(of_all()).chain(closed).collect()),
-            env: Vec::from_iter((base.rendering >= Rendering::V3).then(for_new_kernels)),
+            env: Vec::from_iter(is_new.then(for_new_kernels)),
             data_path: DATA_DIR,
             mounted: vec![Mounted::secret(keys.name.clone(), MEMBER_KEYS_DIR)],
             config: config.clone(),
@@ -90,6 +102,8 @@ pub(super) fn stateful_sets(
         let mut stateful_set = node.stateful_set(&set.nodes.tier);
         if set.part == Part::Routers {
             remove_claim(&mut stateful_set);
+        } else if is_new {
+            pause_before_stop(&mut stateful_set);
         }
         stateful_set
     };
@@ -97,6 +111,20 @@ pub(super) fn stateful_sets(
         .iter()
         .flat_map(|set| (0..set.count).map(move |index| (set, index)));
     nodes.map(|(set, index)| node(set, index)).collect()
+}
+
+/// When a database is deleted, its members and its backup server stop together. The server then archives
+/// the last writes, for which it needs the primaries a moment longer.
+fn pause_before_stop(member: &mut StatefulSet) {
+    let pod = member
+        .spec
+        .get_or_insert_default()
+        .template
+        .spec
+        .get_or_insert_default();
+    for container in &mut pod.containers {
+        container.lifecycle = Some(pods::drain_pause());
+    }
 }
 
 /// A router has no data. It needs a name of its own, because a cursor or a transaction stays with one router.
@@ -142,12 +170,31 @@ pub(super) fn of_connections() -> [String; 7] {
     ]
 }
 
+/// Size of the log of changes on a volume of `disk` bytes. MongoDB's default is at least 990 MiB, which is
+/// too much for a small volume.
+fn log_mebibytes(disk: u64) -> u32 {
+    u32::try_from(disk / MEBI / 10).map_or(OPLOG_MEBI_MAX, |tenth| tenth.min(OPLOG_MEBI_MAX))
+}
+
+/// Commands for the members whose volumes have grown to `disk` bytes. The argument `--oplogSize` only
+/// applies to a new member.
+pub(super) fn larger_logs(
+    reading: &Reading,
+    disk: u64,
+) -> impl Iterator<Item = (Part, (u8, Command))> {
+    let mebibytes = log_mebibytes(disk);
+    let sizes = reading.log_sizes.iter();
+    sizes
+        .filter(move |((part, _), size)| {
+            *part != Part::Config && **size < mebibytes && mebibytes >= RESIZED_OPLOG_MEBI_MIN
+        })
+        .map(move |((part, node), _)| (*part, (*node, Command::ResizeLog { mebibytes })))
+}
+
 fn of_member(set: &Set<'_>, disk: u64, has_shards: bool) -> Vec<String> {
     // MongoDB's formula for the memory of a machine: half of what remains after 1 GiB, and at least
     // a quarter of a GiB. The rest is for connections, sorts and the cache of the file system.
     let cache_percent = ((set.nodes.memory / MEBI).saturating_sub(1024) * 50 / 1024).max(25);
-    // The default is at least 990 MiB, which is too much for a small volume.
-    let oplog = (disk / MEBI / 10).min(OPLOG_MEBI_MAX);
     let mut arguments = vec![
         format!("--replSet={}", set.part.name()),
         format!("--dbpath={DATA_DIR}"),
@@ -156,7 +203,7 @@ fn of_member(set: &Set<'_>, disk: u64, has_shards: bool) -> Vec<String> {
             cache_percent / 100,
             cache_percent % 100
         ),
-        format!("--oplogSize={oplog}"),
+        format!("--oplogSize={}", log_mebibytes(disk)),
         "--setParameter=diagnosticDataCollectionDirectorySizeMB=50".to_owned(),
         format!("--setParameter=shutdownTimeoutMillisForSignaledShutdown={SHUTDOWN_MILLIS}"),
     ];
@@ -179,4 +226,28 @@ fn of_router(config_servers: &Set<'_>) -> Vec<String> {
         format!("--configdb={}/{hosts}", Part::Config.name()),
         format!("--setParameter=mongosShutdownTimeoutMillisForSignaledShutdown={SHUTDOWN_MILLIS}"),
     ]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_smaller_logs_of_shards_grow_and_only_to_a_size_that_mongodb_accepts() {
+        let sizes = [
+            ((Part::Config, 0), 204),
+            ((Part::Shard(0), 0), 409),
+            ((Part::Shard(0), 1), 2048),
+        ];
+        let reading = Reading {
+            log_sizes: sizes.into(),
+            ..Reading::default()
+        };
+        let commands = |gibibytes: u64| larger_logs(&reading, gibibytes << 30).collect::<Vec<_>>();
+        assert_eq!(commands(8), []);
+        assert_eq!(
+            commands(20),
+            [(Part::Shard(0), (0, Command::ResizeLog { mebibytes: 2048 }))]
+        );
+    }
 }

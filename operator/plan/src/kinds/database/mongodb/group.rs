@@ -118,6 +118,15 @@ impl<'a> Group<'a> {
         needed.max(wanted)
     }
 
+    /// How far the slowest copy of the data has come.
+    pub(super) fn copy_percent(self) -> Option<u8> {
+        let copies = self.own().filter_map(|(.., role)| match role {
+            Role::Copying(percent) => Some(*percent),
+            _ => None,
+        });
+        copies.min()
+    }
+
     /// A replaced primary that is cut off takes some seconds to notice it, so the newest one counts.
     pub(super) fn leader(self) -> Option<Leader<'a>> {
         let leaders = self.own().filter_map(|(node, members, role)| match role {

@@ -83,10 +83,12 @@ impl ValidatedMongoDb {
     /// The Secrets and the claims of the nodes and of the backups.
     pub(super) fn unwatched(&self, observed: &Observed) -> Vec<ObjectName> {
         let tier = &self.nodes.tier;
-        let own = self
-            .backup
-            .as_ref()
-            .map(|_| Agent::MongoDb.keys(&tier.name));
+        // A Secret is deleted only if it is read, so that continues until a removed server is gone.
+        let has_server = self.backup.is_some()
+            || observed
+                .deployment(&Agent::MongoDb.server(&tier.name))
+                .is_some();
+        let own = has_server.then(|| Agent::MongoDb.keys(&tier.name));
         let of_store = self.backup.iter().flat_map(|it| server::secrets(&it.store));
         let secrets = [keys_name(tier)].into_iter().chain(own).chain(of_store);
         [ObjectName::secrets(secrets), self.claims(observed)].concat()
@@ -291,7 +293,7 @@ impl<'a> Pass<'a> {
         kept
     }
 
-    /// The commands for the steps of the replica sets, and one for a router.
+    /// The commands for the steps of the replica sets, one for a router, and those for the logs of members.
     fn actions(&self, steps: &[Option<Step>], for_router: Option<Command>) -> Vec<Action> {
         let of_sets = self.sets.iter().zip(steps);
         let of_sets = of_sets
@@ -301,6 +303,9 @@ impl<'a> Pass<'a> {
             .and_then(|it| it.cluster.as_ref())
             .map(|it| it.router);
         let commands = of_sets.chain(router.zip(for_router).map(|it| (Part::Routers, it)));
+        let disk = self.base.with_reached_disk(self.observed).disk;
+        let logs = self.reading.filter(|_| !self.mongodb.is_closed).into_iter();
+        let commands = commands.chain(logs.flat_map(|reading| build::larger_logs(reading, disk)));
         let action = |(part, (node, command))| {
             let source = self.mongodb.source(self.observed)?;
             Some(Action::MongoDb(Box::new(MongoDbTask {

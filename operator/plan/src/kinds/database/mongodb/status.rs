@@ -249,6 +249,9 @@ impl View<'_> {
             return Some(self.without_primary(group));
         };
         let wanted = self.set.nodes.wanted;
+        let copy = group
+            .copy_percent()
+            .map(|percent| format!("a member has copied {percent} % of the data"));
         let (reason, detail) = match step {
             Some(Step::SetUser) => (Reason::Starting, "the user of the clients is being set"),
             Some(Step::RaiseTerm) => (
@@ -269,7 +272,7 @@ impl View<'_> {
             }
             _ => return None,
         };
-        Some(self.cause(reason, detail))
+        Some(self.cause(reason, copy.as_deref().unwrap_or(detail)))
     }
 
     fn without_primary(self, group: Group<'_>) -> RootCause {
