@@ -3,6 +3,7 @@
 mod backup;
 mod connect;
 mod nodes;
+mod progress;
 mod restore;
 mod status;
 mod switchover;

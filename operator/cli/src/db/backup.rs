@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use orlop_crds::{Backup, BackupSpec};
+use orlop_plan::labels;
 
 use super::{Named, status::size, task};
 use crate::{Failure, args, cluster::Cluster, output, terminal::printable};
@@ -34,7 +35,13 @@ pub(super) async fn run(args: &Args, cluster: &Cluster) -> Result<(), Failure> {
         database: database.name().to_owned(),
     };
     let backup = task::create(&Backup::new(&name, spec), cluster).await?;
-    let backup = task::wait(backup, args.timeout, cluster).await?;
+    let backup = task::wait(
+        backup,
+        (database.name(), labels::BACKUP_ROLE),
+        args.timeout,
+        cluster,
+    )
+    .await?;
     let status = &backup.status;
     let Some((label, ended)) = status.label.as_ref().zip(status.ended_at.as_ref()) else {
         return Err(task::not_ready(&backup, "the operator continues with it"));

@@ -11,7 +11,7 @@ use orlop_crds::{
     database_tier::{OldData, Postgres},
     restore::{RestoreOrigin, RestorePhase, RestoreTarget},
 };
-use orlop_plan::{DatabaseNames, Images, Settings};
+use orlop_plan::{DatabaseNames, Images, Settings, labels};
 use serde_json::json;
 
 use super::{Database, Named, task};
@@ -82,7 +82,13 @@ pub(super) async fn run(args: &Args, cluster: &Cluster) -> Result<(), Failure> {
         }
     }
     let restore = task::create(&restore, cluster).await?;
-    let restore = task::wait(restore, args.timeout, cluster).await?;
+    let restore = task::wait(
+        restore,
+        (database.name(), labels::RESTORE_ROLE),
+        args.timeout,
+        cluster,
+    )
+    .await?;
     let delete = format!(
         "`kubectl delete restores.orlop.dev {name} -n {}` removes the Restore",
         cluster.namespace()

@@ -54,9 +54,10 @@ pub(super) async fn create<K: TargetKind + Serialize>(
 }
 
 /// Shows the progress. Returns the last state when the object is ready, waiting does not help, the
-/// time is over, or the user presses Ctrl-C.
+/// time is over, or the user presses Ctrl-C. `role` is that of the database's pod that does the work.
 pub(super) async fn wait<K: TargetKind>(
     mut task: Target<K>,
+    (database, role): (&str, &str),
     timeout: Duration,
     cluster: &Cluster,
 ) -> anyhow::Result<Target<K>> {
@@ -64,8 +65,10 @@ pub(super) async fn wait<K: TargetKind>(
     let began = Instant::now();
     let (mut progressed, mut shown) = (began, task.report.message.clone());
     let mut interrupt = pin!(ctrl_c());
+    let mut figures = Box::pin(super::progress::show(database, role, cluster));
     loop {
         task = tokio::select! {
+            never = &mut figures => match never {},
             next = task.next(cluster) => next?,
             signal = &mut interrupt => {
                 signal.context("failed to wait for Ctrl-C")?;

@@ -51,6 +51,8 @@ pub const NODE_INDEX: &str = "orlop.dev/node-index";
 pub const ROLE: &str = orlop_contract::postgres::ROLE_LABEL;
 /// [`ROLE`] of a backup server's pod and of its claim.
 pub const BACKUP_ROLE: &str = "backup";
+/// [`ROLE`] of the pods of a restore's Jobs.
+pub const RESTORE_ROLE: &str = "restore";
 /// Label of the pod of a MongoDB's backup server: its name. Jobs that share its volume run beside it.
 pub const BACKUP_SERVER: &str = "orlop.dev/backup-server";
 /// Label that Kubernetes sets on the pod of a StatefulSet: its name.

@@ -11,7 +11,7 @@ use orlop_crds::{
 use crate::{Kind, ObjectName, Observed, diagnosis, program::job, tier::Tier};
 
 /// Role of the pods of a restore's Jobs.
-pub(crate) const ROLE: &str = "restore";
+pub(crate) const ROLE: &str = crate::labels::RESTORE_ROLE;
 /// Attempts of such a Job. A backup server that restarts ends one, and so does an election.
 pub(crate) const ATTEMPTS: i32 = 3;
 /// Result of a Restore whose name the data already has.
