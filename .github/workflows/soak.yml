@@ -53,6 +53,7 @@ jobs:
         - reshard
         - schema
         - simulator
+        - sizes
         - speed
         - storefront
         - upgrade

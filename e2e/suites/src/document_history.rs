@@ -83,6 +83,29 @@ impl DocumentHistory {
             .await
     }
 
+    /// Tries `count` seeded operations of all sorts, and returns how many MongoDB has accepted.
+    ///
+    /// # Errors
+    /// When the database does not answer.
+    pub async fn generate(&self, seed: u64, count: u32, may_rename: bool) -> Result<u32> {
+        self.ask(Request::post(format!(
+            "/generate?seed={seed}&count={count}&mayRename={may_rename}"
+        )))
+        .await
+    }
+
+    /// The [state](Self::state), once the secondaries have the same one as the primary.
+    ///
+    /// # Errors
+    /// When they keep another.
+    pub async fn state_of_secondaries(&self) -> Result<Value> {
+        eventually(WAIT_MAX, "a secondary has caught up", async || {
+            let state = self.ask(Request::get("/state?from=secondary")).await?;
+            self.has_state(&state).await.map(|()| state)
+        })
+        .await
+    }
+
     /// Options, indexes and a hash of the documents of each collection.
     ///
     /// # Errors

@@ -49,7 +49,10 @@ pub async fn send(address: SocketAddr, request: Request<String>) -> Result<Respo
 }
 
 /// The same for a request that takes long.
-pub(crate) async fn send_within(
+///
+/// # Errors
+/// When no answer arrives within the limit.
+pub async fn send_within(
     limit: Duration,
     address: SocketAddr,
     request: Request<String>,

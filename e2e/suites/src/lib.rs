@@ -59,7 +59,7 @@ pub use document_history::{Comparison, DocumentHistory};
 pub use document_ledger::{DocumentLedger, DocumentReport};
 pub use environment::{TestEnvironment, in_environment};
 pub use eventually::{WAIT_MAX, eventually, eventually_intact, observe_for};
-pub use http::{Response, get, send};
+pub use http::{Response, get, send, send_within};
 pub use job_ledger::{JobLedger, JobReport, broker_nodes, own_consumer};
 pub use job_queue::JobQueue;
 pub use load::{Load, LoadReport, Outcome, RequestKind, RequestStream};

@@ -31,7 +31,22 @@ pub struct Memory {
 /// # Errors
 /// When it does not run.
 pub fn memory(pod: &Pod) -> Result<Memory> {
-    let pid = pid(pod)?.as_raw_pid();
+    memory_of(pid(pod)?)
+}
+
+/// Anonymous memory of all processes of a pod.
+///
+/// # Errors
+/// When it does not run, or one of its processes has just ended.
+pub fn anonymous_memory(pod: &Pod) -> Result<u64> {
+    pids(pod)?
+        .into_iter()
+        .map(|pid| Ok(memory_of(pid)?.anonymous))
+        .sum()
+}
+
+fn memory_of(pid: Pid) -> Result<Memory> {
+    let pid = pid.as_raw_pid();
     let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
     let bytes = |field: &str| {
         let line = status.lines().find_map(|line| line.strip_prefix(field));

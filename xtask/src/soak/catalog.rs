@@ -53,6 +53,8 @@ pub(super) enum Name {
     Schema,
     /// A hundred thousand seeds of the simulated cluster
     Simulator,
+    /// New standbys, a failover, a backup and a restore with 0.5 and 5 GB in each database
+    Sizes,
     /// The operator's times, with optimised images
     Speed,
     /// examples/storefront in Chromium, with releases, a cut zone and half an hour of load
@@ -88,6 +90,7 @@ impl Name {
             Self::Reshard => Kind::Tests(&RESHARD),
             Self::Schema => Kind::Tests(&SCHEMA),
             Self::Simulator => Kind::Tests(&SIMULATOR),
+            Self::Sizes => Kind::Tests(&SIZES),
             Self::Speed => Kind::Tests(&SPEED),
             Self::Storefront => Kind::Storefront,
             Self::Upgrade => Kind::Upgrade,
@@ -288,6 +291,11 @@ pub(super) const SIMULATOR: Soak = Soak {
     ],
     variables: &[("ORLOP_SIM_SEEDS", "100000")],
     images: None,
+    ..LIVE
+};
+
+const SIZES: Soak = Soak {
+    tests: &["alone::sizes::"],
     ..LIVE
 };
 

@@ -95,6 +95,7 @@ fn subject(name: Name) -> &'static str {
         Name::Schema => "crds operator/schema",
         Name::Simulator => "operator/plan",
         Name::Speed | Name::Variants => "operator/controller/src operator/plan/src",
+        Name::Sizes => "runtime-services/agent runtime-services/mongodb runtime-services/postgres",
         Name::Storefront => "examples/storefront e2e/storefront",
         Name::Upgrade => "charts crds operator/plan/src xtask/src/released.rs",
     }

@@ -212,6 +212,25 @@ impl Database {
         Ok(())
     }
 
+    /// Deletes a DatabaseTier with `deletion: Delete`, and waits until its pods and their claims are gone.
+    /// `cascade` is kubectl's option.
+    ///
+    /// # Errors
+    /// When they stay.
+    pub async fn delete_with_volumes(&self, cascade: &str) -> Result<()> {
+        let name = &self.name;
+        self.namespace
+            .kubectl(&format!("delete databasetier {name} --cascade={cascade}"))
+            .await?;
+        eventually(WAIT_MAX, "the pods and the claims are gone", async || {
+            let list = format!("get pods,pvc --output=name --selector=orlop.dev/owner-name={name}");
+            let left = self.namespace.kubectl(&list).await?;
+            ensure!(!left.contains("pod/") && !left.contains("/data-"), "{left}");
+            Ok(())
+        })
+        .await
+    }
+
     /// Applies a Backup of this database, and waits until it is complete.
     ///
     /// # Errors

@@ -7,8 +7,9 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::{ResourceExt as _, api::EvictParams};
 use orlop_crds::{AppPlatform, BrokerTier};
 use orlop_suites::{
-    JobLedger, Operator, TestNamespace, WAIT_MAX, ZoneFault, broker_nodes, eventually, figure,
-    figure_seconds, fixture, in_namespace, observe_for, process, readiness, ready_object, with,
+    JobLedger, Operator, TestNamespace, WAIT_MAX, ZoneFault, broker_nodes, database::is_ready,
+    eventually, figure, figure_seconds, fixture, in_namespace, observe_for, process, readiness,
+    ready_object, with,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -218,13 +219,4 @@ impl<'a> Run<'a> {
         );
         Ok(())
     }
-}
-
-fn is_ready(pod: &Pod) -> bool {
-    let conditions = pod
-        .status
-        .iter()
-        .flat_map(|it| it.conditions.iter().flatten());
-    let mut ready = conditions.filter(|it| it.type_ == "Ready");
-    pod.metadata.deletion_timestamp.is_none() && ready.any(|it| it.status == "True")
 }

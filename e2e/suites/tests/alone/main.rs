@@ -12,5 +12,6 @@ mod lost_zone;
 mod many_applications;
 mod monitoring;
 mod resharding;
+mod sizes;
 mod unreachable_api_server;
 mod upgrade;

@@ -10,8 +10,8 @@ use futures::future::try_join_all;
 use k8s_openapi::api::core::v1::Pod;
 use kube::{ResourceExt as _, api::DeleteParams};
 use orlop_suites::{
-    Cache, ClusterClient, ProxyClient, TestNamespace, WAIT_MAX, eventually, eventually_intact,
-    figure, figure_seconds, fixture, in_namespace, process,
+    Cache, ClusterClient, ProxyClient, TestNamespace, WAIT_MAX, database::is_ready, eventually,
+    eventually_intact, figure, figure_seconds, fixture, in_namespace, process,
 };
 use serde_json::Value;
 use tokio::{
@@ -173,13 +173,6 @@ async fn every_shard_is_in_two_zones(tier: &DataTier<'_>) -> Result<()> {
         ensure!(of_shard.len() == 2, "shard {shard} is in {of_shard:?}");
     }
     Ok(())
-}
-
-fn is_ready(pod: &Pod) -> bool {
-    let conditions = pod.status.iter().flat_map(|status| &status.conditions);
-    conditions
-        .flatten()
-        .any(|condition| condition.type_ == "Ready" && condition.status == "True")
 }
 
 /// UIDs of pods by their names.

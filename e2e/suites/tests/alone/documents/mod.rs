@@ -2,6 +2,7 @@
 
 mod changes;
 mod faults;
+mod replay;
 mod restores;
 mod shards;
 

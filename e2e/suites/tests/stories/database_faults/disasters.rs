@@ -1,15 +1,15 @@
 //! The ways back that `docs/guides/databases.md` describes for lost pods, ConfigMaps and volumes.
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use kube::ResourceExt as _;
-use orlop_crds::restore::RestorePhase::Succeeded;
+use orlop_crds::{CommonStatus as _, ConditionType, restore::RestorePhase::Succeeded};
 use orlop_suites::{
     WAIT_MAX,
     database::{
         Database,
         small::{FILL, backup, manifest, start},
     },
-    in_namespace, wait_for_reason,
+    in_namespace, wait_for_reason, with,
 };
 use serde_json::json;
 
@@ -58,6 +58,12 @@ async fn a_single_node_that_has_lost_its_volume_keeps_its_backups_and_gets_them_
         database
             .reports_protection("DataConflict", "earlier database")
             .await?;
+        let status = database.status().await?;
+        let ready = status.condition(ConditionType::Ready);
+        ensure!(
+            ready.is_some_and(|ready| ready.message.contains("all volumes were lost")),
+            "{ready:?}"
+        );
         database.restore("newest", json!({}), Succeeded).await?;
         ledger.verify(&database.access("uri").await?).await?;
         database.reports_protection("Available", "").await
@@ -83,6 +89,32 @@ async fn a_database_that_has_run_without_backups_is_protected_again_by_a_new_one
         database.reports_protection("Available", "").await?;
         database.restore("newest", json!({}), Succeeded).await?;
         ledger.verify(&access).await.map(drop)
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes minutes: cargo xtask soak database"]
+async fn the_last_writes_of_a_deleted_database_reach_the_store() -> Result<()> {
+    in_namespace("last-writes", async |namespace| {
+        let deleted = |standbys| {
+            with(
+                manifest("database", standbys, Some(json!({})))?,
+                "/spec/deletion",
+                json!("Delete"),
+            )
+        };
+        let (database, ledger) = start(namespace, &deleted(0)?).await?;
+        // Argo CD deletes in the foreground.
+        for (cascade, standbys) in [("background", 1), ("foreground", 0)] {
+            database.reports_protection("Available", "").await?;
+            ledger.write_some(&database.access("uri").await?).await?;
+            database.delete_with_volumes(cascade).await?;
+            database.request_restore(cascade, json!({})).await?;
+            namespace.start(&deleted(standbys)?).await?;
+            ledger.verify(&database.access("uri").await?).await?;
+        }
+        Ok(())
     })
     .await
 }
