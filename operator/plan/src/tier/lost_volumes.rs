@@ -69,13 +69,18 @@ pub(crate) fn report<S>(
 
 /// Time of the first claim, if all were created empty after `in_use_at`.
 fn replaced_at(claims: &[&PersistentVolumeClaim], in_use_at: Timestamp) -> Option<Timestamp> {
-    // A user has made such a claim from a snapshot or from another volume.
-    let has_source = |claim: &&PersistentVolumeClaim| {
-        let spec = claim.spec.as_ref();
-        spec.is_some_and(|spec| spec.data_source_ref.is_some())
-    };
     let oldest = claims.iter().copied().filter_map(created).min();
-    oldest.filter(|oldest| *oldest > in_use_at && !claims.iter().any(has_source))
+    oldest.filter(|oldest| *oldest > in_use_at && !claims.iter().copied().any(has_source))
+}
+
+/// Whether a user has made the claim from a snapshot, or for an existing volume.
+fn has_source(claim: &PersistentVolumeClaim) -> bool {
+    let mut annotations = claim.metadata.annotations.iter().flatten();
+    let is_assigned = annotations.any(|(name, _)| name == "pv.kubernetes.io/bound-by-controller");
+    let spec = claim.spec.as_ref();
+    spec.is_some_and(|spec| {
+        spec.data_source_ref.is_some() || (spec.volume_name.is_some() && !is_assigned)
+    })
 }
 
 fn created(claim: &PersistentVolumeClaim) -> Option<Timestamp> {
@@ -160,10 +165,17 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_lost_while_one_claim_remains_or_comes_from_a_snapshot() {
+    fn nothing_is_lost_while_one_claim_remains_or_has_a_source() {
         let mut restored = claim(5);
         restored["spec"] = json!({"dataSourceRef": {"kind": "VolumeSnapshot", "name": "noon"}});
-        for claims in [vec![claim(1), claim(5)], vec![restored], Vec::new()] {
+        let mut rebound = claim(5);
+        rebound["spec"] = json!({"volumeName": "retained"});
+        for claims in [
+            vec![claim(1), claim(5)],
+            vec![restored],
+            vec![rebound],
+            Vec::new(),
+        ] {
             assert_eq!(
                 pass(Some(history(1, None)), 5, &claims),
                 (history(5, None), false, 0)
