@@ -80,7 +80,7 @@ pub(crate) fn execute(reading: &mut BrokerReading, action: broker::Action) {
         broker::Action::PutPolicy { name, policy } => {
             reading.policies.insert(name, policy);
         }
-        broker::Action::DeletePolicy { name, .. } => {
+        broker::Action::DeletePolicy { name } => {
             reading.policies.remove(&name);
         }
         broker::Action::DeclareQueue { name } => {

@@ -22,10 +22,7 @@ use orlop_plan::{
         reading::{Alarm, Permission, User},
     },
 };
-use serde::{
-    Deserialize,
-    de::{DeserializeOwned, IgnoredAny},
-};
+use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
 use self::definitions::Definitions;
@@ -111,21 +108,11 @@ async fn perform(source: &RabbitMqSource, action: &Action) -> Result<(), ReadFai
     until(deadline, async {
         let mut connection = management(source, &source.host).await?;
         let (method, path, body) = request(&source.vhost, action);
-        let prefix = source.external.as_ref().map_or("", |it| &it.path);
-        if let Action::DeletePolicy { queue, .. } = action {
-            let queue = format!(
-                "{prefix}/api/queues/{}/{}",
-                encoded(&source.vhost),
-                encoded(queue)
-            );
-            let found = connection.ask(&Method::GET, &queue, None).await?;
-            if found.status != StatusCode::NOT_FOUND {
-                return parse::<IgnoredAny>(&found).map(drop);
-            }
-        }
-        let answer = connection
-            .ask(&method, &format!("{prefix}{path}"), body.as_ref())
-            .await?;
+        let path = format!(
+            "{}{path}",
+            source.external.as_ref().map_or("", |it| &it.path)
+        );
+        let answer = connection.ask(&method, &path, body.as_ref()).await?;
         let is_gone = method == Method::DELETE && answer.status == StatusCode::NOT_FOUND;
         if answer.status.is_success() || is_gone {
             return Ok(());
@@ -269,7 +256,7 @@ fn request(vhost: &str, action: &Action) -> (Method, String, Option<Value>) {
             format!("/api/policies/{vhost}/{}", encoded(name)),
             json!(policy),
         ),
-        Action::DeletePolicy { name, .. } => (
+        Action::DeletePolicy { name } => (
             Method::DELETE,
             format!("/api/policies/{vhost}/{}", encoded(name)),
             None,

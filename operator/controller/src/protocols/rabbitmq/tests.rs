@@ -182,16 +182,13 @@ async fn commands_have_the_same_effect_once_and_twice() {
         .await
         .unwrap();
 
-    for (queue, stays) in [("jobs", true), ("missing", false), ("missing", false)] {
-        let (name, queue) = ("jobs".to_owned(), queue.to_owned());
-        perform(&broker, &Action::DeletePolicy { name, queue })
+    let name = "jobs".to_owned();
+    for _ in 0..2 {
+        perform(&broker, &Action::DeletePolicy { name: name.clone() })
             .await
             .unwrap();
-        assert_eq!(
-            read(&broker).await.unwrap().policies.contains_key("jobs"),
-            stays
-        );
     }
+    assert!(!read(&broker).await.unwrap().policies.contains_key("jobs"));
 }
 
 #[tokio::test]

@@ -24,10 +24,8 @@ pub enum Action {
         name: String,
         policy: Policy,
     },
-    /// Does nothing if the queue of the policy exists by then.
     DeletePolicy {
         name: String,
-        queue: String,
     },
     /// Declares a durable quorum queue. It has no further arguments, because the arguments of an
     /// existing queue cannot change.
@@ -56,7 +54,7 @@ impl fmt::Display for Action {
             Self::PutUser { name, .. } => write!(f, "set user '{name}'"),
             Self::PutPermission { user, .. } => write!(f, "set the permissions of user '{user}'"),
             Self::PutPolicy { name, .. } => write!(f, "set policy '{name}'"),
-            Self::DeletePolicy { name, .. } => write!(f, "delete policy '{name}'"),
+            Self::DeletePolicy { name } => write!(f, "delete policy '{name}'"),
             Self::DeclareQueue { name } => write!(f, "declare queue '{name}'"),
             Self::AddMember(Member { queue, node, .. }) => {
                 write!(f, "add a member on {node} to queue '{queue}'")

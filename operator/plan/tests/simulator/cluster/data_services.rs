@@ -250,7 +250,7 @@ fn declare(broker: &mut BrokerReading, vhost: &str, action: broker::Action) {
         broker::Action::PutPolicy { name, policy } => {
             broker.policies.insert(name, policy);
         }
-        broker::Action::DeletePolicy { name, .. } => {
+        broker::Action::DeletePolicy { name } => {
             broker.policies.remove(&name);
         }
         broker::Action::DeclareQueue { name } => {

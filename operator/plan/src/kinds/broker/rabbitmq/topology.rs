@@ -89,6 +89,10 @@ const PRIORITY: i64 = 100;
 /// Prefix of the names of Orlop's policies.
 const PREFIX: &str = "orlop.";
 
+/// Start of the patterns of policies on an external broker. That may be another BrokerTier, which must not take
+/// a policy for unused while its queue is being created. The brackets change nothing about what matches.
+const OF_GUEST: &str = "^(";
+
 /// Name of the policy for the queues that applications declare themselves.
 const OWN_QUEUES: &str = "orlop-own-queues";
 
@@ -181,8 +185,13 @@ impl Topology {
         purpose: Purpose,
         keys: impl IntoIterator<Item = (&'a str, Argument)>,
     ) {
+        let name = queue.replace('.', "\\.");
         let policy = Policy {
-            pattern: format!("^{}$", queue.replace('.', "\\.")),
+            pattern: if self.has_own_broker() {
+                format!("^{name}$")
+            } else {
+                format!("{OF_GUEST}{name})$")
+            },
             apply_to: "quorum_queues".to_owned(),
             priority: PRIORITY,
             definition: keys
@@ -194,9 +203,8 @@ impl Topology {
         self.queues.push(queue.to_owned());
     }
 
-    /// Compares the topology with the state of the broker. A policy comes before its queue, because a
-    /// message gets its time to live when it enters the queue. Nothing comes between them: an external broker
-    /// may be another BrokerTier, which deletes policies without a queue.
+    /// Compares the topology with the state of the broker. Policies come before their queues,
+    /// because a message gets its time to live when it enters the queue.
     pub(crate) fn diff(&self, reading: &BrokerReading) -> TopologyDiff {
         let mut actions = Vec::new();
         let is_own = self.has_own_broker();
@@ -209,7 +217,7 @@ impl Topology {
             let name = OWN_QUEUES.to_owned();
             actions.push(Action::PutPolicy { name, policy });
         }
-        actions.extend(self.outdated_policies(reading));
+        actions.extend(self.missing_policies(reading));
         // On an external broker, a policy without a queue may be from another application, which is about
         // to create that queue.
         if is_own {
@@ -219,10 +227,7 @@ impl Topology {
         for name in &self.queues {
             match reading.queues.get(name) {
                 None if serves_refused_queue(name, reading) => (),
-                None => {
-                    actions.extend(self.put_policy(name));
-                    actions.push(Action::DeclareQueue { name: name.clone() });
-                }
+                None => actions.push(Action::DeclareQueue { name: name.clone() }),
                 Some(queue) => {
                     conflicts.extend(conflict(queue).map(|found| (name.clone(), found)));
                 }
@@ -234,7 +239,7 @@ impl Topology {
                 continue;
             }
             if let Some(live) = reading.policies.get(&policy_name(name)) {
-                with_other_settings.extend((live != policy).then(|| name.clone()));
+                with_other_settings.extend((!is_same(live, policy)).then(|| name.clone()));
                 continue;
             }
             if matches!(purpose, Purpose::Retries { .. }) {
@@ -274,13 +279,16 @@ impl Topology {
         !self.users.is_empty()
     }
 
-    /// Whether an existing queue gets Orlop's policy, or the present version of it.
+    /// Whether a queue gets Orlop's policy, or the present version of it.
     ///
     /// On an external broker, a queue with Orlop's policy may belong to another application, whose
     /// settings the defaults must not replace. Clients of Orlop's own broker cannot set policies, so
     /// there only the expiry of dead letters could do harm.
     fn sets_policy(&self, queue: &str, purpose: Purpose, reading: &BrokerReading) -> bool {
         let (is_own_broker, is_own_queue) = (self.has_own_broker(), has_own_policy(queue, reading));
+        if !reading.queues.contains_key(queue) {
+            return !serves_refused_queue(queue, reading);
+        }
         match purpose {
             Purpose::Jobs => is_own_broker || is_own_queue,
             Purpose::Retries { is_declared } => is_own_broker || (is_own_queue && is_declared),
@@ -308,37 +316,36 @@ impl Topology {
         users.chain(permissions)
     }
 
-    /// For the queues that exist.
-    fn outdated_policies(&self, reading: &BrokerReading) -> impl Iterator<Item = Action> {
-        let outdated = self.policies.iter().filter(|(queue, (purpose, policy))| {
-            reading.queues.contains_key(*queue)
-                && reading.policies.get(&policy_name(queue)) != Some(policy)
-                && self.sets_policy(queue, *purpose, reading)
-        });
-        outdated.filter_map(|(queue, _)| self.put_policy(queue))
-    }
-
-    fn put_policy(&self, queue: &str) -> Option<Action> {
-        Some(Action::PutPolicy {
-            name: policy_name(queue),
-            policy: self.policies.get(queue)?.1.clone(),
-        })
+    fn missing_policies(&self, reading: &BrokerReading) -> impl Iterator<Item = Action> {
+        self.policies
+            .iter()
+            .filter_map(|(queue, (purpose, policy))| {
+                let name = policy_name(queue);
+                let differs = !reading
+                    .policies
+                    .get(&name)
+                    .is_some_and(|live| is_same(live, policy));
+                (differs && self.sets_policy(queue, *purpose, reading)).then(|| Action::PutPolicy {
+                    name,
+                    policy: policy.clone(),
+                })
+            })
     }
 
     /// Orlop's policies for queues that are neither declared nor exist. While a queue exists it
     /// keeps its policy, so that its messages still expire or return.
     fn unused_policies(&self, reading: &BrokerReading) -> impl Iterator<Item = Action> {
-        let queues = reading
+        let is_unused = |name: &&String| {
+            name.strip_prefix(PREFIX).is_some_and(|queue| {
+                !self.policies.contains_key(queue) && !reading.queues.contains_key(queue)
+            })
+        };
+        let own = reading
             .policies
-            .keys()
-            .filter_map(|name| name.strip_prefix(PREFIX));
-        let unused = queues.filter(|queue| {
-            !self.policies.contains_key(*queue) && !reading.queues.contains_key(*queue)
-        });
-        unused.map(|queue| Action::DeletePolicy {
-            name: policy_name(queue),
-            queue: queue.to_owned(),
-        })
+            .iter()
+            .filter(|(_, policy)| !policy.pattern.starts_with(OF_GUEST));
+        let unused = own.map(|(name, _)| name).filter(is_unused);
+        unused.map(|name| Action::DeletePolicy { name: name.clone() })
     }
 }
 
@@ -379,6 +386,15 @@ pub(crate) fn declared_name(queue: &str) -> &str {
 fn serves_refused_queue(queue: &str, reading: &BrokerReading) -> bool {
     let declared = reading.queues.get(declared_name(queue));
     declared.and_then(conflict).is_some()
+}
+
+/// Earlier versions wrote no [brackets](OF_GUEST) on an external broker.
+fn is_same(one: &Policy, other: &Policy) -> bool {
+    let plain = |policy: &Policy| Policy {
+        pattern: policy.pattern.replace(['(', ')'], ""),
+        ..policy.clone()
+    };
+    plain(one) == plain(other)
 }
 
 fn has_own_policy(queue: &str, reading: &BrokerReading) -> bool {

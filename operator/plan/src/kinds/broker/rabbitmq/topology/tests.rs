@@ -43,7 +43,7 @@ fn perform(reading: &mut BrokerReading, action: Action) {
         Action::PutPolicy { name, policy } => {
             reading.policies.insert(name, policy);
         }
-        Action::DeletePolicy { name, .. } => {
+        Action::DeletePolicy { name } => {
             reading.policies.remove(&name);
         }
         Action::DeclareQueue { name } => {
@@ -126,9 +126,8 @@ fn deleted_queues_policies_and_users_are_created_again() {
     without[2].users.clear();
     without[3].permissions.clear();
     without[4].vhosts.clear();
-    // A queue always gets its policy first.
-    for (mut reading, actions) in without.into_iter().zip([2, 1, 1, 1, 1]) {
-        assert_eq!(topology.diff(&reading).actions.len(), actions);
+    for mut reading in without {
+        assert_eq!(topology.diff(&reading).actions.len(), 1);
         apply_all(&topology, &mut reading);
         assert_eq!(reading, whole);
     }
@@ -174,10 +173,7 @@ fn a_queue_that_is_no_longer_declared_keeps_its_policy_until_it_is_deleted() {
     let name = "orlop.jobs.retry.3".to_owned();
     assert_eq!(
         fewer.diff(&reading).actions,
-        [Action::DeletePolicy {
-            name,
-            queue: "jobs.retry.3".to_owned()
-        }]
+        [Action::DeletePolicy { name }]
     );
 }
 
@@ -281,4 +277,16 @@ fn a_setting_that_has_left_the_spec_of_an_external_broker_is_reported() {
     assert!(brief.diff(&reading).with_other_settings.is_empty());
     let kept = external(None).diff(&reading).with_other_settings;
     assert!(kept.iter().eq(["jobs.dead"]));
+}
+
+#[test]
+fn the_policies_of_a_guest_stay_while_its_queues_are_created() {
+    let (host, mut reading) = (topology(3), BrokerReading::default());
+    apply_all(&host, &mut reading);
+    let mut guest = Topology::default();
+    guest.put("orders", Purpose::Jobs, []);
+    apply_all(&guest, &mut reading);
+    reading.queues.remove("orders");
+    assert!(reading.policies.contains_key("orlop.orders"));
+    assert_eq!(host.diff(&reading).actions, []);
 }
