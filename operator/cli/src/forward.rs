@@ -8,6 +8,7 @@ use http::{StatusCode, header::HOST, request};
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::{Api, api::ListParams};
 use orlop_http::Connection;
+use orlop_plan::{Kind, labels};
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use crate::cluster::Cluster;
@@ -17,6 +18,16 @@ use crate::cluster::Cluster;
 pub(crate) const STEP_TIMEOUT: Duration = Duration::from_secs(15);
 /// Largest answer over HTTP. A thousand queues need about half a megabyte.
 const ANSWER_MAX: usize = 8 << 20;
+
+/// Selects the pods of a tier, or only those with a role.
+pub(crate) fn selector(kind: Kind, name: &str, role: Option<&str>) -> String {
+    let role = role.map(|role| format!(",{}={role}", labels::ROLE));
+    let (kind_label, name_label) = (labels::OWNER_KIND, labels::OWNER_NAME);
+    format!(
+        "{kind_label}={kind},{name_label}={name}{}",
+        role.unwrap_or_default()
+    )
+}
 
 /// Returns the pods with these labels.
 pub(crate) async fn pods(selector: &str, cluster: &Cluster) -> anyhow::Result<Vec<Pod>> {

@@ -14,7 +14,7 @@ use tokio_postgres::{Client, Row, types::Type};
 use crate::{
     history::{self, History, Mark, Replaced},
     programs, sql,
-    volume::Volume,
+    volume::{Control, Volume},
     wal::{Position, Segment},
 };
 
@@ -95,15 +95,8 @@ pub(crate) async fn content(volume: &Volume) -> Content {
 /// The control file only knows the last checkpoint. After a crash, and on a standby, the log goes on
 /// from there, so `pg_waldump` reads it to its end.
 async fn read_volume(volume: &Volume) -> Result<DataCopy> {
-    let (data, control) = (volume.data(), volume.control().await?);
-    let field = |name: &str| {
-        let value = control
-            .lines()
-            .find_map(|line| line.strip_prefix(name)?.strip_prefix(':'));
-        value
-            .map(str::trim)
-            .with_context(|| format!("the control file has no '{name}'"))
-    };
+    let data = volume.data();
+    let control = Control::read(&data).await?;
     let log = data.join("pg_wal");
     let names = files::list(&log)?;
     let last = names.iter().filter_map(|name| Segment::parse(name)).max();
@@ -111,7 +104,7 @@ async fn read_volume(volume: &Volume) -> Result<DataCopy> {
     let history = History::of_timeline(&data, last.timeline)?;
     let start = history
         .start()
-        .max(field("Latest checkpoint location")?.parse()?);
+        .max(control.field("Latest checkpoint location")?.parse()?);
     let mut dump = programs::command("pg_waldump");
     dump.args(["--stats", "--start", &start.to_string(), "--path"])
         .arg(&log);
@@ -122,13 +115,13 @@ async fn read_volume(volume: &Volume) -> Result<DataCopy> {
         let cause = String::from_utf8_lossy(&output.stderr);
         format!("failed to read the log: {}", cause.trim())
     })?;
-    let system_id = field("Database system identifier")?.parse()?;
+    let system_id = control.field("Database system identifier")?.parse()?;
     let is_standby =
         data.join("standby.signal").exists() && !volume.was_writer(system_id, history.timeline);
     Ok(DataCopy {
         version: history.version(system_id, end, is_standby),
         restores: history.restores,
-        checkpoint: field("Time of latest checkpoint")?.to_owned(),
+        checkpoint: control.field("Time of latest checkpoint")?.to_owned(),
     })
 }
 

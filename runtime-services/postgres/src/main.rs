@@ -71,7 +71,7 @@ async fn main() -> ExitCode {
                 Args::Store => store::run(config(CONFIG)?, stop).await,
                 Args::Restore => report(Box::pin(recovery::restore(&config(CONFIG)?)), stop).await,
                 Args::Drill => report(Box::pin(recovery::drill(&config(CONFIG)?)), stop).await,
-                Args::CloseLog => node::last_log::close().await,
+                Args::CloseLog => node::last_log::close_for_patroni().await,
                 Args::Fetch { .. } => Ok(()),
             }
         },

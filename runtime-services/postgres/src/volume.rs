@@ -162,13 +162,6 @@ impl Volume {
         Ok(name)
     }
 
-    /// The text of `pg_controldata`. It is empty without complete data.
-    pub(crate) async fn control(&self) -> Result<String> {
-        let mut control = programs::command("pg_controldata");
-        let output = programs::output(control.arg(self.data())).await?;
-        Ok(String::from_utf8_lossy(&output.stdout).into_owned())
-    }
-
     /// Whether PostgreSQL says that it accepts connections. It logs each one that it refuses.
     pub(crate) fn is_served(&self) -> bool {
         // The file exists only while a server runs.
@@ -185,6 +178,25 @@ impl Volume {
         Ok(names
             .filter_map(|name| Some(name.strip_prefix(prefix)?.to_owned()))
             .collect())
+    }
+}
+
+/// What `pg_controldata` says about the directory of a database. It is empty without complete data.
+pub(crate) struct Control(String);
+
+impl Control {
+    pub(crate) async fn read(data: &Path) -> Result<Self> {
+        let output = programs::output(programs::command("pg_controldata").arg(data)).await?;
+        Ok(Self(String::from_utf8_lossy(&output.stdout).into_owned()))
+    }
+
+    /// For example `Latest checkpoint location`.
+    pub(crate) fn field(&self, name: &str) -> Result<&str> {
+        let mut lines = self.0.lines();
+        let value = lines.find_map(|line| line.strip_prefix(name)?.strip_prefix(':'));
+        value
+            .map(str::trim)
+            .with_context(|| format!("the control file has no '{name}'"))
     }
 }
 

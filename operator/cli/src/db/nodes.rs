@@ -8,7 +8,7 @@ use orlop_contract::{
 };
 use orlop_crds::database_tier::{MongoDb, Postgres};
 use orlop_plan::{
-    DatabaseNames, Kind, labels,
+    DatabaseNames, Kind,
     mongodb::{self, Part},
 };
 use serde::Serialize;
@@ -35,12 +35,8 @@ pub(super) async fn read(database: &Database, cluster: &Cluster) -> anyhow::Resu
     let Some(standbys) = database.spec.standbys() else {
         return Ok(Vec::new());
     };
-    let (kind, name) = (Kind::DatabaseTier, database.name());
-    let selector = format!(
-        "{}={kind},{}={name}",
-        labels::OWNER_KIND,
-        labels::OWNER_NAME
-    );
+    let name = database.name();
+    let selector = forward::selector(Kind::DatabaseTier, name, None);
     let pods = forward::pods(&selector, cluster).await?;
     let node = |(pod, is_declared): (String, bool)| match pods
         .iter()

@@ -5,7 +5,7 @@ use std::{convert::Infallible, future::pending, time::Duration};
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::{Api, ResourceExt as _, api::LogParams};
-use orlop_plan::{Kind, labels};
+use orlop_plan::Kind;
 use tokio::time::sleep;
 
 use crate::{Failure, cluster::Cluster, forward, terminal::printable};
@@ -17,13 +17,7 @@ const AGE_SECS_MAX: i64 = 10;
 
 /// Prints each new line of the database's pods with this role, until the future is dropped.
 pub(super) async fn show(database: &str, role: &str, cluster: &Cluster) -> Infallible {
-    let selector = format!(
-        "{}={},{}={database},{}={role}",
-        labels::OWNER_KIND,
-        Kind::DatabaseTier,
-        labels::OWNER_NAME,
-        labels::ROLE
-    );
+    let selector = forward::selector(Kind::DatabaseTier, database, Some(role));
     let mut shown = String::new();
     loop {
         sleep(INTERVAL).await;
@@ -56,11 +50,14 @@ async fn newest(selector: &str, cluster: &Cluster) -> anyhow::Result<Option<Stri
         ..LogParams::default()
     };
     let api = Api::<Pod>::namespaced(cluster.client(), cluster.namespace());
-    match api.logs(&pod.name_any(), &recent).await {
-        // The pod has ended since it was listed.
-        Err(kube::Error::Api(status)) if status.is_not_found() => Ok(None),
-        log => Ok(last_in(&log?)),
-    }
+    let reading = async {
+        match api.logs(&pod.name_any(), &recent).await {
+            // The pod has ended since it was listed.
+            Err(kube::Error::Api(status)) if status.is_not_found() => Ok(None),
+            log => log.map(|log| last_in(&log)),
+        }
+    };
+    forward::step("read the log", reading).await
 }
 
 fn last_in(log: &str) -> Option<String> {

@@ -2,7 +2,7 @@
 
 use anyhow::{Context as _, anyhow};
 use orlop_contract::kafka::{AGENT_ROLE, TOKEN_KEY};
-use orlop_plan::labels;
+use orlop_plan::Kind;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::message::without_dead_suffix;
@@ -137,11 +137,8 @@ impl Broker {
         port: u16,
         cluster: &Cluster,
     ) -> anyhow::Result<impl AsyncRead + AsyncWrite + Unpin + Send + use<>> {
-        let (kind, name) = (labels::OWNER_KIND, labels::OWNER_NAME);
-        let mut selector = format!("{kind}=BrokerTier,{name}={}", self.name);
-        if self.is_kafka {
-            selector = format!("{selector},{}={AGENT_ROLE}", labels::ROLE);
-        }
+        let role = self.is_kafka.then_some(AGENT_ROLE);
+        let selector = forward::selector(Kind::BrokerTier, &self.name, role);
         let ready = forward::ready_pods(&selector, cluster).await?;
         let ready = ready.first().with_context(|| {
             format!(

@@ -22,7 +22,7 @@ use crate::{
 const OVERDUE_AFTER: SignedDuration = SignedDuration::from_mins(1);
 
 /// Replaces a cause that would let the user wait, or search the log of a pod that does not run.
-pub(crate) fn explain<S>(report: &mut Report<S>, tier: &Tier, observed: &Observed, now: Timestamp) {
+pub(super) fn explain<S>(report: &mut Report<S>, tier: &Tier, observed: &Observed, now: Timestamp) {
     let reason = report.readiness.as_ref().map(Readiness::reason);
     let is_vague = |reason| (Reason::Unreachable..Reason::Available).contains(&reason);
     if reason.is_none_or(is_vague)

@@ -11,13 +11,13 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::{api::core::v1::PersistentVolumeClaim, apimachinery::pkg::apis::meta::v1::Time};
 use orlop_crds::{Reason, tier::VolumeHistory};
 
-use super::Volumes;
+use super::{Volumes, volumes::has_source};
 use crate::{
     Notice, NoticeLevel, Observed, Report,
     kube::{labels, metadata},
 };
 
-/// Time for which the `Ready` condition mentions a loss. Nobody may look at it during a holiday.
+/// Time for which the `Ready` condition mentions a loss. It is long enough to be seen after some days off.
 const MENTIONED_FOR: SignedDuration = SignedDuration::from_hours(7 * 24);
 
 /// Whether a claim may have been replaced since the recorded time.
@@ -26,7 +26,7 @@ pub(super) fn needs_claims(history: Option<&VolumeHistory>, observed: &Observed)
 }
 
 /// Adds a loss to the report, and returns the history for its status.
-pub(crate) fn report<S>(
+pub(super) fn report<S>(
     report: &mut Report<S>,
     volumes: &Volumes,
     observed: &Observed,
@@ -71,16 +71,6 @@ pub(crate) fn report<S>(
 fn replaced_at(claims: &[&PersistentVolumeClaim], in_use_at: Timestamp) -> Option<Timestamp> {
     let oldest = claims.iter().copied().filter_map(created).min();
     oldest.filter(|oldest| *oldest > in_use_at && !claims.iter().copied().any(has_source))
-}
-
-/// Whether a user has made the claim from a snapshot, or for an existing volume.
-fn has_source(claim: &PersistentVolumeClaim) -> bool {
-    let mut annotations = claim.metadata.annotations.iter().flatten();
-    let is_assigned = annotations.any(|(name, _)| name == "pv.kubernetes.io/bound-by-controller");
-    let spec = claim.spec.as_ref();
-    spec.is_some_and(|spec| {
-        spec.data_source_ref.is_some() || (spec.volume_name.is_some() && !is_assigned)
-    })
 }
 
 fn created(claim: &PersistentVolumeClaim) -> Option<Timestamp> {

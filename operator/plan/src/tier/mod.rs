@@ -2,8 +2,8 @@
 
 pub(crate) mod credentials;
 pub(crate) mod external;
-pub(crate) mod lost_machine;
-pub(crate) mod lost_volumes;
+mod lost_machine;
+mod lost_volumes;
 pub(crate) mod nodes;
 mod rendering;
 pub(crate) mod restarts;
@@ -13,16 +13,21 @@ mod volumes;
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use orlop_crds::{Reason, RootCause, tier::DeletionPolicy};
+use orlop_crds::{
+    Reason, RootCause,
+    tier::{DeletionPolicy, VolumeHistory},
+};
 
 pub(crate) use credentials::{Credential, Credentials, binding};
-pub(crate) use rendering::{Rendering, choose, needs_image, older_default};
+pub(crate) use rendering::{Rendering, all_crash, choose, needs_image, older_default};
 pub(crate) use services::{headless, service};
 pub(crate) use stateful_set::{DataNodes, Mounted};
 pub(crate) use volumes::{Storage, Volumes, is_waiting};
 
 use crate::{
+    Observed, Report,
     diagnosis::Cause,
     engine::{
         Invalid, remedy,
@@ -36,6 +41,19 @@ use crate::{
 pub(crate) fn field(engine: &str, setting: &str) -> Option<String> {
     let of_nodes = ["image", "resources", "storage", "storageClassName"];
     remedy::within(engine, &of_nodes, setting).or_else(|| remedy::of_all_pods("spec", setting))
+}
+
+/// The last step of each plan. It adds the losses that no engine can see: of a machine, and of all `volumes`.
+/// Returns the history of the volumes for the status.
+pub(crate) fn report_losses<S>(
+    report: &mut Report<S>,
+    tier: &Tier,
+    volumes: &Volumes,
+    observed: &Observed,
+    now: Timestamp,
+) -> Option<VolumeHistory> {
+    lost_machine::explain(report, tier, observed, now);
+    lost_volumes::report(report, volumes, observed, now)
 }
 
 /// Identity of a data service. Worker pools use it too.

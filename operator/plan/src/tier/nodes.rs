@@ -197,6 +197,7 @@ impl Nodes {
             // A TCP probe would not detect a node that accepts connections and does nothing else.
             liveness: None,
             grace_secs: GRACE_SECS,
+            pauses_before_stop: false,
             affinity: None,
             spread: if is_first {
                 Vec::new()

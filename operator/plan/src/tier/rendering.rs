@@ -4,7 +4,7 @@
 //! the rendering that built them. A tier keeps its rendering and its default image until a change
 //! of its spec restarts the pods anyway. Then it gets the newest ones.
 
-use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod};
 
 use crate::{
     Kind, Object, Observed,
@@ -80,6 +80,16 @@ pub(crate) fn choose<T>(
 pub(crate) fn needs_image(observed: &Observed) -> bool {
     let pods = || observed.pods.iter();
     pods().any(pod_status::lacks_image) && !pods().any(pod_status::is_ready)
+}
+
+/// Whether there are pods, and each waits for its next start after a crash.
+pub(crate) fn all_crash<'a>(pods: impl Iterator<Item = &'a Pod>) -> bool {
+    let crashes = |pod| {
+        let mut reasons = pod_status::containers(pod).filter_map(pod_status::waiting);
+        reasons.any(|(reason, _)| reason == "CrashLoopBackOff")
+    };
+    let mut pods = pods.peekable();
+    pods.peek().is_some() && pods.all(crashes)
 }
 
 /// Returns the recorded image of a tier whose spec names none, if it is an older version of

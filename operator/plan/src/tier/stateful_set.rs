@@ -66,6 +66,8 @@ pub(crate) struct DataNodes<'a> {
     pub(crate) liveness: Option<Probe>,
     /// Termination grace period.
     pub(crate) grace_secs: i64,
+    /// Whether a pod goes on for some seconds before it gets its stop signal.
+    pub(crate) pauses_before_stop: bool,
     pub(crate) affinity: Option<Affinity>,
     pub(crate) spread: Vec<TopologySpreadConstraint>,
     /// Fingerprint of the configuration that the pods read only at their start. They restart when
@@ -274,6 +276,7 @@ impl DataNodes<'_> {
             startup_probe: self.startup,
             readiness_probe: self.readiness,
             liveness_probe: self.liveness,
+            lifecycle: self.pauses_before_stop.then(pods::drain_pause),
             security_context: Some(SecurityContext {
                 read_only_root_filesystem: Some(true),
                 ..pods::restricted_container()

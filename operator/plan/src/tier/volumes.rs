@@ -326,10 +326,8 @@ impl Volumes {
             let name = claim.metadata.name.as_deref()?;
             let (set, _ordinal) = name.split_once('-')?.1.rsplit_once('-')?;
             let storage = Storage::of(claim)?;
-            // A user may have created the claim for a snapshot or for an existing volume, with their size.
-            let spec = claim.spec.as_ref()?;
-            let has_source = spec.data_source_ref.is_some() || spec.volume_name.is_some();
-            if self.is_too_large(&storage) && !has_source {
+            // The size of such a claim is that of its source.
+            if self.is_too_large(&storage) && !has_source(claim) {
                 return Some((set, name));
             }
             let class = Some(storage.class?);
@@ -368,6 +366,16 @@ fn templates(observed: &Observed) -> impl Iterator<Item = Storage> {
     let specs = observed.stateful_sets().filter_map(|set| set.spec.as_ref());
     let templates = specs.flat_map(|spec| spec.volume_claim_templates.iter().flatten());
     templates.filter_map(Storage::of)
+}
+
+/// Whether a user has made the claim from a snapshot, or for an existing volume.
+pub(super) fn has_source(claim: &PersistentVolumeClaim) -> bool {
+    let mut annotations = claim.metadata.annotations.iter().flatten();
+    let is_assigned = annotations.any(|(name, _)| name == "pv.kubernetes.io/bound-by-controller");
+    let spec = claim.spec.as_ref();
+    spec.is_some_and(|spec| {
+        spec.data_source_ref.is_some() || (spec.volume_name.is_some() && !is_assigned)
+    })
 }
 
 /// Whether the claim never had a volume.

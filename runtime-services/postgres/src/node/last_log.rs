@@ -8,6 +8,7 @@
 use std::{
     convert::Infallible,
     net::{IpAddr, Ipv4Addr},
+    sync::atomic::Ordering,
     time::Duration,
 };
 
@@ -19,7 +20,7 @@ use orlop_contract::{
 use tokio::{
     io::{self, copy_bidirectional},
     net::{TcpListener, TcpStream},
-    time::{sleep, timeout},
+    time::{Instant, sleep, timeout, timeout_at},
 };
 
 use super::{Node, archive};
@@ -57,7 +58,7 @@ pub(super) async fn remember_server(node: &Node) -> Infallible {
 }
 
 /// Closes the present file of the log, so that PostgreSQL archives it while it stops.
-pub(super) async fn begin(node: &Node) -> Result<()> {
+pub(super) async fn close_before_shutdown(node: &Node) -> Result<()> {
     // A further file would only wait behind those that a failing archive has left.
     if node.config.backup_host.is_none() || node.status.borrow().state.is_archive_late {
         return Ok(());
@@ -68,7 +69,7 @@ pub(super) async fn begin(node: &Node) -> Result<()> {
 
 /// Patroni's command before it stops PostgreSQL. When its lock and its rights are deleted, it kills the primary
 /// before the pod gets its stop signal.
-pub(crate) async fn close() -> Result<()> {
+pub(crate) async fn close_for_patroni() -> Result<()> {
     let statement = "select pg_switch_wal() where not pg_is_in_recovery()";
     let closing = async {
         Ok(sql::local("postgres")
@@ -80,21 +81,23 @@ pub(crate) async fn close() -> Result<()> {
 }
 
 /// Sends the files that a primary has left when it ended.
-pub(super) async fn finish(node: &Node) -> Result<()> {
+pub(super) async fn send_remaining(node: &Node) -> Result<()> {
     let names = archive::waiting_names(node)?;
     if names.is_empty() || node.backup_address.borrow().is_none() {
         return Ok(());
     }
     reroute(node).await?;
-    let sending = async {
-        for name in names {
-            // PostgreSQL's last push may still run, and the server allows one at a time.
-            while archive::push(node, &name).await.is_err() {
-                sleep(RETRY_PAUSE).await;
+    let deadline = Instant::now() + STEP_MAX;
+    for name in names {
+        // PostgreSQL's last push may still run, and the server allows one at a time.
+        while let Err(error) = timeout_at(deadline, archive::push(node, &name)).await? {
+            if Instant::now() + 2 * RETRY_PAUSE >= deadline {
+                return Err(error);
             }
+            sleep(RETRY_PAUSE).await;
         }
-    };
-    Ok(timeout(STEP_MAX, sending).await?)
+    }
+    Ok(())
 }
 
 /// Lets all further pushes go through the agent.
@@ -103,6 +106,9 @@ async fn reroute(node: &Node) -> Result<()> {
     let Some((host, address)) = node.config.backup_host.clone().zip(address) else {
         return Ok(());
     };
+    if node.is_rerouted.swap(true, Ordering::Relaxed) {
+        return Ok(());
+    }
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
     let through_agent = pgbackrest::remote("repo1", "localhost", listener.local_addr()?.port());
     // It ends with the agent.

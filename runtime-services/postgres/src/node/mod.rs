@@ -10,7 +10,13 @@ mod pooler;
 mod settings;
 mod setup;
 
-use std::{convert::Infallible, future::pending, net::IpAddr, sync::Arc, time::Duration};
+use std::{
+    convert::Infallible,
+    future::pending,
+    net::IpAddr,
+    sync::{Arc, atomic::AtomicBool},
+    time::Duration,
+};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use axum::{
@@ -38,7 +44,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     metrics, pgbackrest, programs, sql,
-    volume::{self, Volume},
+    volume::{self, Control, Volume},
 };
 
 /// Checksums detect disk errors, and `pg_rewind` needs them. The locale is that of the templates. The
@@ -61,6 +67,8 @@ struct Node {
     health: Health,
     /// Last known address of the pod of the backup server.
     backup_address: watch::Sender<Option<IpAddr>>,
+    /// Whether pushes go to that address.
+    is_rerouted: AtomicBool,
 }
 
 impl Node {
@@ -90,6 +98,7 @@ pub(crate) async fn run(config: NodeConfig, stop: CancellationToken) -> Result<(
         status: watch::Sender::default(),
         health: Health::default(),
         backup_address: watch::Sender::default(),
+        is_rerouted: AtomicBool::default(),
     });
     let routes = Router::new()
         .route(STATUS_PATH, get(status))
@@ -156,7 +165,7 @@ async fn run_once(node: &Node, stop: &CancellationToken) -> Result<()> {
         Some(status) => Err(anyhow!("the server has ended with {}", status?)),
         None => shut_down(node, &mut server, signal).await,
     };
-    if let Err(error) = last_log::finish(node).await {
+    if let Err(error) = last_log::send_remaining(node).await {
         tracing::warn!(
             error = format!("{error:#}"),
             "failed to archive the last files of the log"
@@ -169,7 +178,7 @@ async fn shut_down(node: &Node, server: &mut Child, signal: Signal) -> Result<()
     if node.role() == Role::Primary {
         // The shutdown refuses clients while it writes the changed buffers. A checkpoint writes most of
         // them while the clients are still served.
-        let (closed, saved) = tokio::join!(last_log::begin(node), checkpoint());
+        let (closed, saved) = tokio::join!(last_log::close_before_shutdown(node), checkpoint());
         if let Err(error) = closed.and(saved) {
             tracing::warn!(
                 error = format!("{error:#}"),
@@ -188,8 +197,8 @@ async fn shut_down(node: &Node, server: &mut Child, signal: Signal) -> Result<()
 async fn abandon_archive(volume: &Volume) -> Result<Infallible> {
     loop {
         sleep(LAST_ARCHIVE_MAX).await;
-        let control = volume.control().await?;
-        if control.lines().any(|line| line.ends_with(" shut down")) {
+        let control = Control::read(&volume.data()).await?;
+        if matches!(control.field("Database cluster state"), Ok("shut down")) {
             tracing::warn!("the store has not got the last files of the log");
             let mut stop = programs::command("pg_ctl");
             stop.args(["stop", "--mode=immediate", "--pgdata"]);

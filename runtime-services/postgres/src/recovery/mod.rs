@@ -23,7 +23,7 @@ use crate::{
     copies::DataCopy,
     history::{History, Mark, Replaced},
     http, pgbackrest, programs, sql,
-    volume::Volume,
+    volume::{Control, Volume},
 };
 
 /// Longest wait of a drill for the answer of the backup server.
@@ -146,15 +146,9 @@ async fn download(host: &str, recovery: &Recovery, directory: &Path, used: u32) 
     copied.context("failed to copy the backup")?;
     files::write(directory.join("postgresql.auto.conf"), "")?;
     let position = async || {
-        let control = programs::run(programs::command("pg_controldata").arg(directory)).await?;
-        let control = String::from_utf8_lossy(&control.stdout);
-        let position = control
-            .lines()
-            .find_map(|line| line.strip_prefix("Minimum recovery ending location:"));
-        Ok(format!(
-            "replayed the log until {}",
-            position.context("it has no position")?.trim()
-        ))
+        let control = Control::read(directory).await?;
+        let position = control.field("Minimum recovery ending location")?;
+        Ok(format!("replayed the log until {position}"))
     };
     progress::of(Replay::of_archive(directory, recovery, used), position).await
 }

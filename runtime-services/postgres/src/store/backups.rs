@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Error, Result, anyhow};
+use anyhow::{Error, Result, anyhow};
 use jiff::{SignedDuration, Timestamp};
 use orlop_agent::progress;
 use orlop_contract::{
@@ -11,7 +11,10 @@ use orlop_contract::{
 };
 use tokio::time::{Instant, sleep};
 
-use super::catalog::{self, Catalog};
+use super::{
+    catalog::{self, Catalog},
+    repository,
+};
 use crate::{http, pgbackrest, programs};
 
 /// Longest time between two full backups. The others store the changes since the last backup.
@@ -22,6 +25,8 @@ const TOLERANCE: SignedDuration = SignedDuration::from_hours(1);
 /// pgBackRest's default of a minute, so [`archive_ends`] decides when waiting is in vain.
 const ARCHIVE_TIMEOUT: &str = "--archive-timeout=3600";
 const ARCHIVE_CHECK_INTERVAL: Duration = Duration::from_secs(10);
+/// Ages have whole seconds, and a node measures them at its own pace.
+const AGE_TOLERANCE_SECS: u64 = 2;
 const STANDSTILL_MAX: Duration = Duration::from_mins(1);
 
 /// A backup is due by its schedule, and after each failover and restore: a failover can leave a gap
@@ -72,24 +77,11 @@ pub(super) async fn make(
         backup.args(value.map(|value| format!("--annotation={name}={value}")));
     }
     tokio::select! {
-        ended = progress::of(programs::run(backup.arg(ARCHIVE_TIMEOUT)), copied) => ended?,
+        ended = progress::of(programs::run(backup.arg(ARCHIVE_TIMEOUT)), repository::progress_of_backup) => ended?,
         error = archive_ends(&protected.primary_host, primary.timeline) => return Err(error),
     };
     tracing::info!(is_full, request, "made a backup");
     Ok(())
-}
-
-async fn copied() -> Result<String> {
-    let info = programs::run(pgbackrest::command("info").arg("--output=json")).await?;
-    let info: serde_json::Value = serde_json::from_slice(&info.stdout)?;
-    let bytes = |name| {
-        info.pointer(&format!("/0/status/lock/backup/{name}"))?
-            .as_u64()
-    };
-    Ok(progress::copied(
-        bytes("size-cplt").context("the copy has not begun")?,
-        bytes("size"),
-    ))
 }
 
 /// Returns when the log that a running backup needs cannot be expected any more.
@@ -119,7 +111,7 @@ const fn has_moved(before: &NodeFigures, after: &NodeFigures) -> bool {
     after.archive_waiting_files == 0
         || after.archive_waiting_files < before.archive_waiting_files
         || after.archive_waiting_seconds
-            < before.archive_waiting_seconds + ARCHIVE_CHECK_INTERVAL.as_secs() - 2
+            < before.archive_waiting_seconds + ARCHIVE_CHECK_INTERVAL.as_secs() - AGE_TOLERANCE_SECS
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use std::{
 
 use anyhow::{Context as _, Result, bail};
 use jiff::Timestamp;
-use orlop_agent::files;
+use orlop_agent::{files, progress};
 use orlop_contract::{
     backup::{
         AUTHORITY, Bucket, ENCRYPTION_DIR, PASSPHRASE, S3_DIR, S3_KEY, S3_KEY_ID, STORE_DIR,
@@ -97,10 +97,7 @@ fn of_bucket(bucket: &Bucket) -> Result<Options> {
 
 /// Reads the backups and the histories. `known` has histories that need not be read again.
 pub(super) async fn catalogs(known: &Catalogs) -> Result<Catalogs> {
-    let info = read(pgbackrest::command("info").arg("--output=json")).await?;
-    // With a wrong passphrase, a message quotes the bytes that it has decrypted without escaping them.
-    let info = String::from_utf8_lossy(&info).replace(char::is_control, " ");
-    let [info]: [Info; 1] = serde_json::from_str(&info).context("failed to parse the list")?;
+    let info = info().await?;
     if let Some(failed) = info.repo.iter().find(|it| it.status.code == Status::FAILED) {
         bail!("{}", failed.status.message);
     }
@@ -120,6 +117,22 @@ pub(super) async fn catalogs(known: &Catalogs) -> Result<Catalogs> {
         });
     }
     Ok(Catalogs::new(parts))
+}
+
+/// How far the running backup has come. pgBackRest counts whole files.
+pub(super) async fn progress_of_backup() -> Result<String> {
+    let status = info().await?.status;
+    let bytes = |name| status.pointer(&format!("/lock/backup/{name}"))?.as_u64();
+    let copied = bytes("size-cplt").context("the copy has not begun")?;
+    Ok(progress::copied(copied, bytes("size")))
+}
+
+async fn info() -> Result<Info> {
+    let info = read(pgbackrest::command("info").arg("--output=json")).await?;
+    // With a wrong passphrase, a message quotes the bytes that it has decrypted without escaping them.
+    let info = String::from_utf8_lossy(&info).replace(char::is_control, " ");
+    let [info] = serde_json::from_str::<[Info; 1]>(&info).context("failed to parse the list")?;
+    Ok(info)
 }
 
 async fn histories(directory: &str, known: &Catalogs) -> Result<BTreeMap<u32, History>> {
@@ -290,6 +303,8 @@ struct Info {
     repo: Vec<Repository>,
     db: Vec<Database>,
     backup: Vec<Listed>,
+    #[serde(default)]
+    status: serde_json::Value,
 }
 
 #[derive(Deserialize)]

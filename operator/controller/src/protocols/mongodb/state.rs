@@ -188,7 +188,8 @@ pub(super) async fn credentials(connection: &mut Connection) -> Result<Option<St
     }))
 }
 
-/// A node that was started for a restore does not. It would store a user without its password.
+/// Whether clients can log in with a password. They cannot on a node that was started for a restore, and such a
+/// node would store a user without the password.
 pub(super) async fn accepts_passwords(connection: &mut Connection) -> Result<bool, Error> {
     #[derive(Deserialize)]
     #[serde(rename_all = "camelCase")]

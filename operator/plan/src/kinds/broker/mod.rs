@@ -111,10 +111,9 @@ impl Reconcile for BrokerTier {
             Engine::RabbitMq(queues) => rabbitmq::plan(pass, queues),
             Engine::Kafka(kafka) => kafka::plan(pass, kafka),
         };
-        tier::lost_machine::explain(&mut report, &broker.tier, observed, now);
         if let Some(nodes) = broker.nodes() {
             report.status.volumes =
-                tier::lost_volumes::report(&mut report, &nodes.volumes, observed, now);
+                tier::report_losses(&mut report, &broker.tier, &nodes.volumes, observed, now);
         }
         report.status.flows = flows::of(broker, observed);
         report

@@ -153,14 +153,12 @@ fn stateful_sets(
         config::replication(&passwords),
     ]));
     let stateful_set = |position: &(u16, u16)| {
-        let mut set = node(cache, *position, config.clone(), observed).stateful_set(&cache.tier);
-        let pod = set.spec.as_mut().and_then(|it| it.template.spec.as_mut());
-        let container = pod.and_then(|pod| pod.containers.first_mut());
-        if let Some(container) = container.filter(|_| cache.is_replicated()) {
+        let node = DataNodes {
             // In this time the operator makes a primary hand over.
-            container.lifecycle = Some(pods::drain_pause());
-        }
-        set
+            pauses_before_stop: cache.is_replicated(),
+            ..node(cache, *position, config.clone(), observed)
+        };
+        node.stateful_set(&cache.tier)
     };
     nodes.iter().map(stateful_set).collect()
 }
@@ -349,6 +347,7 @@ pub(super) fn node<'a>(
         // A replica replaces a node that hangs, and the operator reports the node.
         liveness: None,
         grace_secs: GRACE_SECS,
+        pauses_before_stop: false,
         affinity,
         spread,
         config,

@@ -150,9 +150,8 @@ impl Reconcile for CacheTier {
         let mut report = match cache {
             Hosting::Own(cache) => {
                 let mut report = plan(&zones::fitted(cache, observed), recorded, observed, now);
-                tier::lost_machine::explain(&mut report, &cache.tier, observed, now);
                 report.status.volumes =
-                    tier::lost_volumes::report(&mut report, &cache.volumes, observed, now);
+                    tier::report_losses(&mut report, &cache.tier, &cache.volumes, observed, now);
                 report
             }
             Hosting::External(cache) => external::plan(cache, recorded, observed, now),

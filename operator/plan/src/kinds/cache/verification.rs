@@ -5,6 +5,7 @@ use super::{
     cluster_view::{ClusterView, LiveNode, MissingNode, SlotOwner},
     machine::{Pending, act, command},
 };
+use crate::kube::stable;
 use crate::protocols::valkey::{
     action::Command,
     reading::{Flag, NodeId, Replication, State},
@@ -102,10 +103,9 @@ fn start_empty(cluster: &ClusterView<'_>, shard: u16) -> Result<(), Pending> {
         return Err(CacheCause::Converging.into());
     };
     // An empty shard has no epoch. A hash of the identity of its node differs after each loss.
-    let identity = leader.view.id.as_str().bytes();
     let promotion = Promotion {
         pod: leader.name.clone(),
-        epoch: identity.fold(0, |hash, digit| (hash * 31 + u64::from(digit)) % 1_000_000),
+        epoch: stable::hash(leader.view.id.as_str()) % 1_000_000,
     };
     if cluster.shape.promotion.as_ref() != Some(&promotion) {
         return Err(CacheCause::DataLost { shard, promotion }.into());

@@ -129,6 +129,7 @@ pub(super) fn base<'a>(
         // PostgreSQL restarts its own processes. A long crash recovery must not be interrupted.
         liveness: None,
         grace_secs: GRACE_SECS,
+        pauses_before_stop: false,
         affinity: None,
         spread: Vec::new(),
         config: String::new(),

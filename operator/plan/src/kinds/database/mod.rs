@@ -115,13 +115,12 @@ impl Reconcile for DatabaseTier {
                 postgres::external::plan(tier, secret_name, recorded, observed)
             }
         };
-        tier::lost_machine::explain(&mut report, tier, observed, now);
         let volumes = match &database.engine {
             Engine::MongoDb(mongodb) => &mongodb.nodes.volumes,
             Engine::Postgres(postgres) => &postgres.volumes,
             Engine::External { .. } => return report,
         };
-        report.status.volumes = tier::lost_volumes::report(&mut report, volumes, observed, now);
+        report.status.volumes = tier::report_losses(&mut report, tier, volumes, observed, now);
         report
     }
 }

@@ -91,7 +91,7 @@ const PREFIX: &str = "orlop.";
 
 /// Start of the patterns of policies on an external broker. That may be another BrokerTier, which must not take
 /// a policy for unused while its queue is being created. The brackets change nothing about what matches.
-const OF_GUEST: &str = "^(";
+const EXTERNAL_PATTERN_START: &str = "^(";
 
 /// Name of the policy for the queues that applications declare themselves.
 const OWN_QUEUES: &str = "orlop-own-queues";
@@ -190,7 +190,7 @@ impl Topology {
             pattern: if self.has_own_broker() {
                 format!("^{name}$")
             } else {
-                format!("{OF_GUEST}{name})$")
+                format!("{EXTERNAL_PATTERN_START}{name})$")
             },
             apply_to: "quorum_queues".to_owned(),
             priority: PRIORITY,
@@ -343,7 +343,7 @@ impl Topology {
         let own = reading
             .policies
             .iter()
-            .filter(|(_, policy)| !policy.pattern.starts_with(OF_GUEST));
+            .filter(|(_, policy)| !policy.pattern.starts_with(EXTERNAL_PATTERN_START));
         let unused = own.map(|(name, _)| name).filter(is_unused);
         unused.map(|name| Action::DeletePolicy { name: name.clone() })
     }
@@ -388,7 +388,7 @@ fn serves_refused_queue(queue: &str, reading: &BrokerReading) -> bool {
     declared.and_then(conflict).is_some()
 }
 
-/// Earlier versions wrote no [brackets](OF_GUEST) on an external broker.
+/// Earlier versions wrote no [brackets](EXTERNAL_PATTERN_START) on an external broker.
 fn is_same(one: &Policy, other: &Policy) -> bool {
     let plain = |policy: &Policy| Policy {
         pattern: policy.pattern.replace(['(', ')'], ""),

@@ -84,26 +84,27 @@ pub(super) fn stateful_sets(
             .into_iter()
             .chain((set.part != Part::Routers).then_some(KEEPS_EXPIRED));
         let closed = closed.filter(|_| is_closed).map(str::to_owned);
-        let is_new = base.rendering >= Rendering::V3;
+        let is_v3_or_later = base.rendering >= Rendering::V3;
         // Another image than the default one may have no shell.
         let has_shell = older_default(&base.image, &set.nodes.default_image).is_some();
         let shell = ["sh", "-c", WITH_MORE_FILES]
             .into_iter()
-            .filter(|_| is_new && has_shell);
+            .filter(|_| is_v3_or_later && has_shell);
         let node = DataNodes {
             command: Some(shell.chain([program]).map(str::to_owned).collect()),
             args: Some(own.into_iter().chain(of_all()).chain(closed).collect()),
-            env: Vec::from_iter(is_new.then(for_new_kernels)),
+            env: Vec::from_iter(is_v3_or_later.then(for_new_kernels)),
             data_path: DATA_DIR,
             mounted: vec![Mounted::secret(keys.name.clone(), MEMBER_KEYS_DIR)],
             config: config.clone(),
+            // When a database is deleted, its members and its backup server stop together. The server then
+            // archives the last writes, for which it needs the primaries a moment longer.
+            pauses_before_stop: is_v3_or_later && set.part != Part::Routers,
             ..base
         };
         let mut stateful_set = node.stateful_set(&set.nodes.tier);
         if set.part == Part::Routers {
             remove_claim(&mut stateful_set);
-        } else if is_new {
-            pause_before_stop(&mut stateful_set);
         }
         stateful_set
     };
@@ -111,20 +112,6 @@ pub(super) fn stateful_sets(
         .iter()
         .flat_map(|set| (0..set.count).map(move |index| (set, index)));
     nodes.map(|(set, index)| node(set, index)).collect()
-}
-
-/// When a database is deleted, its members and its backup server stop together. The server then archives
-/// the last writes, for which it needs the primaries a moment longer.
-fn pause_before_stop(member: &mut StatefulSet) {
-    let pod = member
-        .spec
-        .get_or_insert_default()
-        .template
-        .spec
-        .get_or_insert_default();
-    for container in &mut pod.containers {
-        container.lifecycle = Some(pods::drain_pause());
-    }
 }
 
 /// A router has no data. It needs a name of its own, because a cursor or a transaction stays with one router.

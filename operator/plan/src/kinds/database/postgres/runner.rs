@@ -11,10 +11,7 @@ use orlop_crds::{
 };
 
 use super::pass::Pass;
-use crate::{
-    kube::pod_status,
-    tier::{self, Rendering, older_default},
-};
+use crate::tier::{self, Rendering, older_default};
 
 /// Name of the image that has the agent. An installation may have another default image.
 const OWN_IMAGE: &str = "orlop-postgres";
@@ -70,7 +67,8 @@ impl Runner {
         let images = &pass.postgres.images;
         let needs_agent = is_restoring || pass.postgres.needs_agent();
         // A user's image stays after it has left the spec, unless the agent is needed or no node starts with it.
-        let is_broken = tier::needs_image(pass.observed) || all_crash(pass);
+        let pods = pass.existing().filter_map(|node| pass.pod(node));
+        let is_broken = tier::needs_image(pass.observed) || tier::all_crash(pods);
         let of_user = images.recorded.as_ref().filter(|_| !is_broken);
         let of_user = of_user.filter(|_| older_image(pass).is_none() && !needs_agent);
         let of_user = images.declared.as_ref().or(of_user);
@@ -92,16 +90,6 @@ impl Runner {
             ),
         }
     }
-}
-
-/// Whether every node waits for its next start after a crash.
-fn all_crash(pass: Pass<'_>) -> bool {
-    let crashes = |pod| {
-        let mut reasons = pod_status::containers(pod).filter_map(pod_status::waiting);
-        reasons.any(|(reason, _)| reason == "CrashLoopBackOff")
-    };
-    let mut pods = pass.existing().filter_map(|node| pass.pod(node)).peekable();
-    pods.peek().is_some() && pods.all(crashes)
 }
 
 /// The recorded image, if the spec names none and it is an older version of the default.
