@@ -25,7 +25,10 @@ pub struct JobReport {
     pub done_by_queue: BTreeMap<String, u64>,
     /// Jobs that the broker has confirmed and that are not done.
     pub missing: u64,
+    /// Runs of a message that was done before.
     pub repeated: u64,
+    /// Further messages with a job that was done, because the publisher has tried again.
+    pub published_twice: u64,
     /// Jobs that were done after a later job with the same key.
     pub out_of_order: u64,
     /// Events of an API, each with the `key` of its record.

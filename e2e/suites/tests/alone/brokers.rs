@@ -207,16 +207,13 @@ impl<'a> Run<'a> {
 
     async fn finish(self) -> Result<()> {
         let report = self.ledger.nothing_is_lost().await?;
-        figure(
-            &format!("broker.{}.confirmed-and-done", self.engine),
-            report.confirmed,
-            "jobs",
-        );
-        figure(
-            &format!("broker.{}.repeated", self.engine),
-            report.repeated,
-            "jobs",
-        );
+        for (name, jobs) in [
+            ("confirmed-and-done", report.confirmed),
+            ("repeated", report.repeated),
+            ("published-twice", report.published_twice),
+        ] {
+            figure(&format!("broker.{}.{name}", self.engine), jobs, "jobs");
+        }
         Ok(())
     }
 }

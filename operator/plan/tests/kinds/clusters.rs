@@ -236,6 +236,28 @@ fn a_data_service_that_never_got_its_default_image_takes_that_of_a_corrected_ins
 }
 
 #[test]
+fn a_postgres_keeps_an_image_that_has_left_the_spec_only_while_it_starts_with_it() {
+    let spec = json!({"postgres": {"image": "own:17"}});
+    let mut crashing = waits_for_image();
+    crashing["containerStatuses"][0]["state"]["waiting"]["reason"] = json!("CrashLoopBackOff");
+    for (pods, wanted) in [
+        (json!({}), "own:17"),
+        (waits_for_image(), "orlop-postgres:1"),
+        (crashing, "orlop-postgres:1"),
+    ] {
+        let mut simulation = started::<DatabaseTier>(&spec, Cluster::default());
+        "orlop-postgres:1".clone_into(&mut simulation.images.postgres);
+        simulation.tier.spec.postgres.as_mut().unwrap().image = None;
+        simulation.set_pods(&pods);
+        simulation.pass();
+        assert_eq!(
+            template(&simulation)["spec"]["containers"][0]["image"],
+            wanted
+        );
+    }
+}
+
+#[test]
 fn the_waiting_claim_of_kafka_gets_a_class_although_it_has_the_role_of_its_node() {
     let spec = json!({"kafka": {"image": "apache/kafka:4", "storageClassName": "local"}});
     let mut simulation = Simulation::<BrokerTier>::of("harbour", "hold", &spec);

@@ -352,6 +352,22 @@ fn a_new_database_starts_only_with_the_data_of_its_restore() {
 }
 
 #[test]
+fn the_secret_of_a_removed_backup_server_is_read_until_it_is_deleted() {
+    let mut simulation = Restores::of(Shards::plain()).all.simulation;
+    simulation.tier.spec.backup = serde_json::from_value(json!({})).unwrap();
+    simulation.pass();
+    let secret = simulation.child(Kind::Secret, "hold-mongo-backup");
+    let name = Object::from_value(Kind::Secret, secret.unwrap())
+        .unwrap()
+        .name();
+    simulation.tier.spec.backup = None;
+    let read = simulation.reconciler().unwatched(&simulation.observed);
+    assert!(read.contains(&name));
+    simulation.pass();
+    assert_eq!(simulation.child(Kind::Secret, "hold-mongo-backup"), None);
+}
+
+#[test]
 fn backups_restart_no_member_and_protect_only_while_one_leads_to_the_present() {
     let mut model = Restores::of(Shards::with(2));
     let simulation = &mut model.all.simulation;
