@@ -24,7 +24,7 @@ pub(crate) use credentials::{Credential, Credentials, binding};
 pub(crate) use rendering::{Rendering, all_crash, choose, needs_image, older_default};
 pub(crate) use services::{headless, service};
 pub(crate) use stateful_set::{DataNodes, Mounted};
-pub(crate) use volumes::{Storage, Volumes, is_waiting};
+pub(crate) use volumes::{Storage, Volumes, is_emptied, is_waiting, set_emptied};
 
 use crate::{
     Observed, Report,

@@ -11,7 +11,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::{
     api::{
         apps::v1::StatefulSet,
-        core::v1::{Pod, Probe, TCPSocketAction},
+        core::v1::{PersistentVolumeClaim, Pod, Probe, TCPSocketAction},
         policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec},
     },
     apimachinery::pkg::{apis::meta::v1::LabelSelector, util::intstr::IntOrString},
@@ -99,6 +99,15 @@ impl Nodes {
         )
     }
 
+    /// The claim of a node, if it was read.
+    pub(crate) fn claim<'a>(
+        &self,
+        index: u8,
+        observed: &'a Observed,
+    ) -> Option<&'a PersistentVolumeClaim> {
+        observed.claim(&Volumes::claim_of(&self.pod_name(index)).name)
+    }
+
     /// The claims to read. A deleted tier or a removed node may have left some.
     pub(crate) fn claims(&self, observed: &Observed) -> Vec<ObjectName> {
         let pods = |count: u8| (0..count).map(|index| self.pod_name(index));
@@ -113,6 +122,7 @@ impl Nodes {
             {
                 all(self.wanted)
             }
+            Some(members) if members > self.wanted => all(members),
             Some(_) => self.volumes.claims(pods(self.wanted), observed),
         }
     }

@@ -209,21 +209,9 @@ impl Volumes {
     /// refuse them for ever.
     pub(crate) fn writes(&self, tier: &Tier, observed: &Observed) -> Vec<Write> {
         let write = |claim: &PersistentVolumeClaim| {
-            // Both values are always written, since an omitted one would be removed.
             let changed = self.wanted.possible_for(claim)?;
-            (changed != Storage::of(claim)?).then(|| Write::Update {
-                resource_version: claim.metadata.resource_version.clone().unwrap_or_default(),
-                object: Object::from(PersistentVolumeClaim {
-                    metadata: ObjectMeta {
-                        name: claim.metadata.name.clone(),
-                        namespace: claim.metadata.namespace.clone(),
-                        labels: Some(tier.selector()),
-                        ..ObjectMeta::default()
-                    },
-                    spec: Some(changed.spec()),
-                    status: None,
-                }),
-            })
+            (changed != Storage::of(claim)?)
+                .then(|| update(tier, claim, &changed, is_emptied(claim)))
         };
         self.of_nodes(observed).filter_map(write).collect()
     }
@@ -352,6 +340,45 @@ impl Volumes {
 
     fn is_wanted(&self, storage: &Storage) -> bool {
         storage.size.units() == self.size().units() && storage.class == self.wanted.class
+    }
+}
+
+/// Whether the claim is that of a node that has left its cluster.
+pub(crate) fn is_emptied(claim: &PersistentVolumeClaim) -> bool {
+    let annotations = claim.metadata.annotations.as_ref();
+    annotations.is_some_and(|annotations| annotations.contains_key(labels::EMPTIED))
+}
+
+/// The write after which [`is_emptied`] has this value.
+pub(crate) fn set_emptied(
+    tier: &Tier,
+    claim: &PersistentVolumeClaim,
+    is_emptied: bool,
+) -> Option<Write> {
+    Some(update(tier, claim, &Storage::of(claim)?, is_emptied))
+}
+
+/// All values are always written, since an omitted one would be removed.
+fn update(
+    tier: &Tier,
+    claim: &PersistentVolumeClaim,
+    storage: &Storage,
+    is_emptied: bool,
+) -> Write {
+    let mark = || [(labels::EMPTIED.to_owned(), "true".to_owned())].into();
+    Write::Update {
+        resource_version: claim.metadata.resource_version.clone().unwrap_or_default(),
+        object: Object::from(PersistentVolumeClaim {
+            metadata: ObjectMeta {
+                name: claim.metadata.name.clone(),
+                namespace: claim.metadata.namespace.clone(),
+                labels: Some(tier.selector()),
+                annotations: is_emptied.then(mark),
+                ..ObjectMeta::default()
+            },
+            spec: Some(storage.spec()),
+            status: None,
+        }),
     }
 }
 

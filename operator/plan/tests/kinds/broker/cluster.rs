@@ -119,6 +119,16 @@ impl World {
 
     fn write(&mut self, write: Write) {
         let target = write.target();
+        if target.kind == Kind::PersistentVolumeClaim {
+            let Write::Update { object, .. } = write else {
+                panic!("{write:?} does not change a claim");
+            };
+            let mut claims = self.simulation.claims.iter_mut();
+            let claim = claims.find(|claim| claim["metadata"]["name"] == *target.name);
+            claim.unwrap()["metadata"]["annotations"] =
+                object.to_value().unwrap()["metadata"]["annotations"].take();
+            return;
+        }
         let before = self.simulation.child(target.kind, &target.name);
         self.simulation.writes += 1;
         let (name, children) = (&target.name, &mut self.simulation.observed.children);
@@ -143,6 +153,7 @@ impl World {
                 let is_member = |it: &String| self.cluster.members.contains(&host(it));
                 assert!(self.nodes.keys().all(is_member), "two empty nodes start");
                 self.nodes.insert(name.clone(), Node::Down);
+                self.use_claim(&after);
             }
             Some(before) if template(&before) != template(&after) => {
                 let was = self.nodes.insert(name.clone(), Node::Down).unwrap();
@@ -152,6 +163,25 @@ impl World {
                 self.restarted.push(name.clone());
             }
             Some(_) => (),
+        }
+    }
+
+    /// A new StatefulSet creates its claim, unless that exists.
+    fn use_claim(&mut self, set: &Value) {
+        let name = format!("data-{}-0", set["metadata"]["name"].as_str().unwrap());
+        let claims = &mut self.simulation.claims;
+        if let Some(claim) = claims
+            .iter()
+            .find(|claim| claim["metadata"]["name"] == name)
+        {
+            assert!(
+                claim["metadata"]["annotations"][orlop_plan::labels::EMPTIED].is_null(),
+                "{name} is marked as empty"
+            );
+        } else {
+            let mut claim = set["spec"]["volumeClaimTemplates"][0].clone();
+            claim["metadata"]["name"] = json!(name);
+            claims.push(claim);
         }
     }
 
@@ -299,6 +329,33 @@ fn a_broker_grows_and_shrinks_without_a_restart_while_the_operator_and_nodes_cra
         }
         assert_eq!(world.restarted, [""; 0]);
     }
+}
+
+#[test]
+fn a_broker_that_is_applied_again_starts_no_node_that_has_left() {
+    let mut world = World::new(0, 100);
+    for nodes in [5, 1, 3, 1] {
+        world.resize(nodes).settle();
+        let mut again = Simulation::of("harbour", "hold", &json!(world.simulation.tier.spec));
+        again.claims.clone_from(&world.simulation.claims);
+        again.pass();
+        assert_eq!(again.stateful_sets(), world.simulation.stateful_sets());
+    }
+}
+
+#[test]
+fn nodes_that_have_formed_a_second_cluster_are_named() {
+    let mut world = World::new(0, 0);
+    world.resize(3).settle();
+    world.cluster.members = [host("hold")].into();
+    world.observe();
+    world.simulation.pass();
+    let (reason, message) = world.simulation.ready();
+    assert_eq!(reason, Reason::DataConflict);
+    assert!(
+        message.contains("only hold-mq1-0 and hold-mq2-0"),
+        "{message}"
+    );
 }
 
 #[test]

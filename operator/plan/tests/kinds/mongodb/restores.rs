@@ -361,9 +361,12 @@ fn the_secret_of_a_removed_backup_server_is_read_until_it_is_deleted() {
         .unwrap()
         .name();
     simulation.tier.spec.backup = None;
-    let read = simulation.reconciler().unwatched(&simulation.observed);
-    assert!(read.contains(&name));
-    simulation.pass();
+    // The first pass records the deletion, and the second one executes it.
+    for _ in 0..2 {
+        let read = simulation.reconciler().unwatched(&simulation.observed);
+        assert!(read.contains(&name));
+        simulation.pass();
+    }
     assert_eq!(simulation.child(Kind::Secret, "hold-mongo-backup"), None);
 }
 

@@ -11,6 +11,8 @@
 //!
 //! **Removal.** It begins while all nodes are in sync and every queue has members on the nodes that stay.
 //! The queues give up their members on the node, a Job lets the node leave, and then its pod is deleted.
+//! Its claim stays, and is marked as empty until the node is added again. Otherwise a broker that is deleted
+//! and applied again would start all such nodes together.
 
 use orlop_crds::{Fix, broker_tier::RabbitMq};
 
@@ -20,7 +22,7 @@ use crate::{
         action::{Action, Member},
         reading::{BrokerReading, Cluster, Placement},
     },
-    tier::{Volumes, nodes::Nodes},
+    tier::{is_emptied, nodes::Nodes},
 };
 
 /// Most changes of members in one pass. Each takes a moment, and a broker may have a thousand queues.
@@ -54,6 +56,13 @@ pub(super) enum Step {
     Leave,
     /// The last node has left, and its pod is deleted.
     Delete,
+    /// The claim of this node gets or loses its mark.
+    MarkClaim {
+        index: u8,
+        is_emptied: bool,
+    },
+    /// The nodes with these indices serve clients, but belong to another cluster than the others.
+    Split(Vec<u8>),
 }
 
 impl Members {
@@ -61,9 +70,9 @@ impl Members {
     /// because a node with data waits for a majority of the nodes that it knows.
     pub(super) fn of(pass: Pass<'_>, nodes: &Nodes) -> Self {
         let is_left = |index: &u8| {
-            let claim = Volumes::claim_of(&nodes.pod_name(*index));
+            let claim = nodes.claim(*index, pass.observed);
             let set = pass.observed.stateful_set(&nodes.set_name(*index));
-            set.is_some() || pass.observed.claim(&claim.name).is_some()
+            set.is_some() || claim.is_some_and(|claim| !is_emptied(claim))
         };
         let left = || (0..RabbitMq::NODES_MAX).rfind(is_left).unwrap_or(0) + 1;
         let count = nodes.recorded_members.unwrap_or_else(left);
@@ -101,13 +110,23 @@ impl Members {
         nodes: &Nodes,
         reading: Option<&BrokerReading>,
     ) -> Step {
+        // A node is ready only after it has joined a cluster, or has begun one.
+        let is_outside = |index: &u8| {
+            let cluster = reading.and_then(|reading| reading.cluster.as_ref());
+            cluster.is_some_and(|cluster| !cluster.members.contains(&nodes.host(*index)))
+        };
+        let outside: Vec<_> = (0..self.staying()).filter(is_outside).collect();
+        if !outside.is_empty() {
+            return Step::Split(outside);
+        }
         let reading = reading.filter(|reading| self.are_in_sync(nodes, reading));
         let Some(reading) = reading else {
             let is_due = self.is_removing || self.count != nodes.wanted;
             return if is_due { Step::Wait } else { Step::None };
         };
         if self.count < nodes.wanted && !self.is_removing {
-            return self.grow(reading);
+            let marking = mark_claim(pass, nodes, self.count, false);
+            return marking.unwrap_or_else(|| self.grow(reading));
         }
         let Some(cluster) = &reading.cluster else {
             return Step::None;
@@ -162,7 +181,7 @@ impl Members {
             return if has_pod || has_set {
                 Step::Delete
             } else {
-                Step::Record(without)
+                mark_claim(pass, nodes, last, true).unwrap_or(Step::Record(without))
             };
         }
         let on_node = || {
@@ -200,6 +219,15 @@ impl Members {
             Step::ChangeQueues(removed)
         }
     }
+}
+
+/// `None` if the node has no claim, or if that has the wanted mark.
+fn mark_claim(pass: Pass<'_>, nodes: &Nodes, index: u8, wanted: bool) -> Option<Step> {
+    let claim = nodes.claim(index, pass.observed)?;
+    (is_emptied(claim) != wanted).then_some(Step::MarkClaim {
+        index,
+        is_emptied: wanted,
+    })
 }
 
 /// Commands that give the quorum queues members on the first `count` nodes. A queue accepts one change

@@ -178,7 +178,9 @@ fn writes(
     let has_set = pass.observed.stateful_set(&nodes.set_name(last)).is_some();
     let is_gone = match step {
         Step::Delete => true,
-        Step::Wait | Step::Record(_) => members.is_removing && !has_set,
+        Step::Wait | Step::Record(_) | Step::MarkClaim { .. } | Step::Split(_) => {
+            members.is_removing && !has_set
+        }
         _ => false,
     };
     let mut objects = builder.objects(members.count - u8::from(is_gone));
@@ -205,7 +207,14 @@ fn writes(
         .into_iter()
         .filter(|_| members.is_removing || task.is_some())
         .map(job::name);
-    Writes::new(objects, running, pass.recorded, pass.observed)
+    let mut writes = Writes::new(objects, running, pass.recorded, pass.observed);
+    if let Step::MarkClaim { index, is_emptied } = *step {
+        let claim = nodes.claim(index, pass.observed);
+        writes
+            .list
+            .extend(claim.and_then(|claim| tier::set_emptied(&nodes.tier, claim, is_emptied)));
+    }
+    writes
 }
 
 fn without_nodes(pass: Pass<'_>, secret: &str, queues: &[DeclaredQueue]) -> Hosted {

@@ -105,6 +105,7 @@ pub(super) fn of_members(
                     .with_fix(fix.clone()),
             );
         }
+        Step::Split(outside) => return Some(split(pass, nodes, outside)),
         _ if members.is_removing || members.count > nodes.wanted => {
             format!(
                 "the cluster shrinks to {}, one node at a time",
@@ -127,6 +128,19 @@ pub(super) fn of_members(
         );
     }
     Some(pass.cause(Reason::Progressing, detail))
+}
+
+/// Clients reach both clusters through the Service, so either may have messages that the other lacks.
+fn split(pass: Pass<'_>, nodes: &Nodes, outside: &[u8]) -> RootCause {
+    let pods: Vec<_> = outside.iter().map(|index| nodes.pod_name(*index)).collect();
+    let detail = format!(
+        "the nodes form two clusters, and one of them has only {}",
+        pods.join(" and ")
+    );
+    let fix = "compare `rabbitmqctl list_queues --vhost orlop` in both; move the messages that you need out of \
+               one, and delete all its claims and pods together";
+    pass.cause(Reason::DataConflict, detail)
+        .with_fix(Fix::outside(fix))
 }
 
 /// A remark that states a fact about the named queues, such as `; FACT: 'mail', 'sms' and 2 more`. It is empty
