@@ -39,10 +39,13 @@ const MEBI: u64 = 1 << 20;
 
 /// Prepares an empty volume, and starts Kafka. It calls Java directly, because the scripts of the
 /// official image write to its file system. Java would keep the address of a restarted node for 30 s.
+/// Without the trap, the first process of a container ignores SIGTERM, and a pod that is deleted while it
+/// prepares its volume would stay for its whole grace period.
 ///
 /// The clients' password is part of Kafka's data. If the Secrets were lost, the node sets the new one as soon as
 /// it runs. It notices that by the start of its own password, which is generated together with the other one.
 const START: &str = r#"set -eu
+trap 'exit 143' TERM
 options="-cp /opt/kafka/libs/* -Dlog4j2.configurationFile=$CONFIG/log4j2.properties"
 set -f
 marker="${DATA%/*}/credentials"

@@ -19,7 +19,7 @@ use orlop_crds::{
     database_tier::{S3Store, Store},
     pod::{Amounts, PodOptions, Resources},
 };
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::{
     Kind, Object, ObjectName, Observed,
@@ -51,8 +51,8 @@ pub(crate) struct Means<'a> {
     pub(crate) pods: &'a PodOptions,
     pub(crate) resources: Option<&'a Resources>,
     pub(crate) keys: &'a Keys,
-    /// Name of the Secret with the certificate of a MongoDB's members.
-    pub(crate) member_keys: Option<String>,
+    /// The certificate of a MongoDB's members.
+    pub(crate) member_keys: Option<&'a Keys>,
     /// `None` for a server that only reads.
     pub(crate) protects: Option<Protected>,
 }
@@ -100,7 +100,15 @@ impl Server<'_> {
         };
         let (owner, config) = (self.owner, self.config(means.protects));
         let content = |secret: Needed<'_>| observed.secret(secret.name).map(|it| &it.data);
-        let contents: Vec<_> = needed(self.store).map(content).collect();
+        let mut contents: Vec<_> = needed(self.store)
+            .map(|secret| json!(content(secret)))
+            .collect();
+        // The members restart with new keys at once, but a kubelet takes a minute to update a mounted Secret.
+        contents.extend(
+            means
+                .member_keys
+                .map(|keys| json!(keys.fingerprint(&Value::Null))),
+        );
         let default = default_resources();
         let mut pod = DataNodes {
             ports: agent::ports(ports),
@@ -115,7 +123,7 @@ impl Server<'_> {
         pod.mounted.extend(
             means
                 .member_keys
-                .map(|it| Mounted::secret(it, MEMBER_KEYS_DIR)),
+                .map(|keys| Mounted::secret(keys.name.clone(), MEMBER_KEYS_DIR)),
         );
         let mut template = self
             .agent

@@ -62,6 +62,7 @@ pub(super) fn objects(
     mongodb: &ValidatedMongoDb,
     backups: Backups<'_>,
     image: &str,
+    member_keys: &Keys,
     is_restoring: bool,
 ) -> Vec<Object> {
     let (tier, observed) = (backups.tier, backups.observed);
@@ -69,7 +70,7 @@ pub(super) fn objects(
     let members = layout::seeds(&mongodb.nodes);
     let means = backups.means(&mongodb.agent_image, &keys, String::new(), members);
     let means = Means {
-        member_keys: Some(keys_name(tier)),
+        member_keys: Some(member_keys),
         protects: means.protects.filter(|_| !is_restoring),
         ..means
     };

@@ -185,6 +185,7 @@ impl Desired {
             pass.mongodb,
             backups,
             &pass.base.image,
+            &pass.keys,
             is_restoring,
         ));
         self.keep.extend(backups.drills().map(job::name));
