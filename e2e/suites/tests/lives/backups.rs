@@ -205,7 +205,8 @@ impl Life {
             };
             // The condition has no remedy as data, so the life takes back what it has changed about the backups.
             let is_starting = self.protection(|reason| reason == "Starting").await.is_ok();
-            if !is_starting && self.take_back("backup.").await? {
+            let working = self.working.component.clone();
+            if !is_starting && self.take_back("backup.", working).await? {
                 return Ok(false);
             }
             ensure!(

@@ -14,8 +14,8 @@ use crate::{cluster::shard_of, life::Life, settling::FIXES_MAX, witness::Content
 
 /// An engine may need this time after `Ready` to report its copies, and to restart with a lower limit.
 const EFFECT_WITHIN: Duration = Duration::from_secs(90);
-/// A killed worker repeats its last jobs. One that is older than this must have been recorded as done.
-const REPEAT_WINDOW: SignedDuration = SignedDuration::from_secs(10);
+/// A killed worker repeats its last jobs. A run that is older than this must have been recorded as done.
+const REPEAT_WINDOW: Duration = Duration::from_secs(10);
 
 impl Life {
     pub(crate) async fn check(&mut self) -> Result<()> {
@@ -112,7 +112,7 @@ impl Life {
         }
         let ledger = self.witness.book().await.ledger.clone();
         let runs = eventually(WAIT_MAX, "each acknowledged job is done", async || {
-            let runs = self.witness.runs().await?;
+            let runs = self.witness.runs(Duration::ZERO).await?;
             for pool in &self.engine.pools {
                 let done = runs.get(pool).context("a pool has done no job")?;
                 let missing = ledger.numbers().filter(|number| !done.contains_key(number));
@@ -125,12 +125,11 @@ impl Life {
             Ok(runs)
         })
         .await?;
-        let old = ledger.before(Timestamp::now() - REPEAT_WINDOW);
+        let mut old = self.witness.runs(REPEAT_WINDOW).await?;
         for (pool, done) in runs {
-            let ended = old
-                .numbers()
-                .filter_map(|number| Some((number, *done.get(&number)?)));
-            let before = self.finished.insert(pool.clone(), ended.collect());
+            let mut ended = old.remove(&pool).unwrap_or_default();
+            ended.retain(|number, count| done.get(number) == Some(count));
+            let before = self.finished.insert(pool.clone(), ended);
             let repeated = before
                 .iter()
                 .flatten()
@@ -157,7 +156,7 @@ impl Life {
             self.namespace.orlop_queue(&["requeue", "jobs"]).await?;
             let done = self
                 .witness
-                .runs()
+                .runs(Duration::ZERO)
                 .await?
                 .remove("first")
                 .unwrap_or_default();

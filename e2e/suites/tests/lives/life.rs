@@ -188,7 +188,7 @@ impl Life {
     async fn check_and_take_back(&mut self) -> Result<()> {
         let (wrong, working) = (take(&mut self.wrong), self.working.clone());
         self.check().await?;
-        let corrected = self.manifest.with_fields_of(&working, &wrong)?;
+        let corrected = self.manifest.with_fields_of(&working.component, &wrong)?;
         if corrected != self.manifest {
             println!("  taking {wrong:?} back");
             self.correct(corrected).await?;

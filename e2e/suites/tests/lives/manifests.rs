@@ -47,14 +47,10 @@ impl Manifest {
         Ok(changed)
     }
 
-    pub(crate) fn with_fields_of(&self, other: &Self, paths: &[String]) -> Result<Self> {
+    pub(crate) fn with_fields_of(&self, component: &Value, paths: &[String]) -> Result<Self> {
         let mut changed = self.clone();
         for path in paths {
-            set(
-                &mut changed.component,
-                path,
-                get(&other.component, path).clone(),
-            )?;
+            set(&mut changed.component, path, get(component, path).clone())?;
         }
         Ok(changed)
     }
@@ -157,6 +153,8 @@ impl Life {
         })
         .await?;
         self.allow_asynchronous_loss(began).await;
+        // Only the status knew that there were other volumes, and it is gone.
+        self.data.is_loss_unreported = false;
         if self.manifest.deletes_data() {
             // An orderly deletion has the time to archive each write.
             if self.is_checked && self.manifest.has("backup") {

@@ -9,6 +9,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use kube::ResourceExt as _;
 use orlop_crds::{Reason, Remedy, RemedyType, RootCause};
 use orlop_suites::{Operator, database::is_ready, lives::get, readiness, soak_value};
+use serde_json::Value;
 use tokio::{process::Command, time::sleep};
 
 use crate::life::Life;
@@ -121,35 +122,33 @@ impl Life {
         match (remedy.kind, remedy.commands.first(), &remedy.field) {
             (RemedyType::Command, Some(command), _) => self.run(command).await.map(|()| true),
             (RemedyType::Change | RemedyType::Outside, _, Some(field)) => {
-                self.take_back(field).await
+                // A value that has worked can become wrong when another field changes.
+                let (working, first) = (
+                    self.working.component.clone(),
+                    self.engine.component.clone(),
+                );
+                Ok(self.take_back(field, working).await? || self.take_back(field, first).await?)
             }
             _ => Ok(false),
         }
     }
 
-    /// Gives the changed fields at this path the values with which the application last worked. Returns whether
-    /// there are any.
-    pub(crate) async fn take_back(&mut self, field: &str) -> Result<bool> {
+    /// Gives the fields at this path the values of an earlier component. Returns whether any has changed since.
+    pub(crate) async fn take_back(&mut self, field: &str, earlier: Value) -> Result<bool> {
         // A tier says `spec.postgres.storage`, and an application `spec.databases[data].postgres.storage`.
         let field = field.trim_start_matches("spec.");
         let of_component = field
             .strip_prefix(&*self.engine.list)
             .and_then(|rest| rest.split_once("]."));
         let field = of_component.map_or(field, |(_, rest)| rest);
-        let is_changed = |path: &&String| {
-            get(&self.manifest.component, path) != get(&self.working.component, path)
-        };
         let is_named = |path: &&String| path.starts_with(field) || field.starts_with(*path);
-        let paths: Vec<_> = self
-            .engine
-            .paths()
-            .filter(is_changed)
-            .filter(is_named)
-            .cloned()
-            .collect();
+        let is_changed =
+            |path: &&String| get(&self.manifest.component, path) != get(&earlier, path);
+        let paths = self.engine.paths().filter(is_changed).filter(is_named);
+        let paths: Vec<_> = paths.cloned().collect();
         if !paths.is_empty() {
             println!("  fix: taking {paths:?} back");
-            let corrected = self.manifest.with_fields_of(&self.working, &paths)?;
+            let corrected = self.manifest.with_fields_of(&earlier, &paths)?;
             self.correct(corrected).await?;
         }
         Ok(!paths.is_empty())

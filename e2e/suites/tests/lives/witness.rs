@@ -136,8 +136,10 @@ impl Witness {
         .await
     }
 
-    pub(crate) async fn runs(&self) -> Result<Runs> {
-        self.ask("/runs", &Value::Null).await
+    /// Without the runs of the last `recent`.
+    pub(crate) async fn runs(&self, recent: Duration) -> Result<Runs> {
+        self.ask("/runs", &json!({"secondsAgo": recent.as_secs()}))
+            .await
     }
 
     async fn secret(&self, name: &str) -> Result<BTreeMap<String, String>> {
