@@ -179,12 +179,10 @@ impl Life {
         }
         let plan = plan.context("the API server accepts a manifest that cannot be planned")?;
         let components = || plan["components"].as_array().into_iter().flatten();
-        let is_new_pool =
-            |planned: &&Value| planned["kind"] == "WorkerPool" && planned["change"] == "created";
-        let mut new_pools = components().filter(is_new_pool);
-        if next.pools != self.manifest.pools && new_pools.any(|pool| pool["warnings"] != json!([]))
-        {
-            println!("  the plan warns of a new pool, so jobs may run again");
+        let mut pools = components().filter(|planned| planned["kind"] == "WorkerPool");
+        let is_renamed = next.pools != self.manifest.pools || next.tier() != self.manifest.tier();
+        if is_renamed && pools.any(|pool| pool["warnings"] != json!([])) {
+            println!("  the plan warns of a pool, so jobs may run again");
             self.finished.clear();
         }
         if next.tier() != self.manifest.tier() {

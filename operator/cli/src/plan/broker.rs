@@ -59,12 +59,24 @@ pub(super) fn notes(
     notes
 }
 
-/// A warning for a pool that replaces one with another consumer group, as after a rename.
+/// A warning for a pool that leaves the position of its consumer group behind: it gets another topic, or replaces
+/// a pool with another group, as after a rename.
 pub(super) fn new_group(pool: &Object, before: &Namespace, after: &Namespace) -> Option<String> {
+    let earlier = match before.objects.get(&pool.name()) {
+        Some(Object::WorkerPool(earlier)) => earlier.kafka_group(),
+        _ => None,
+    };
     let Object::WorkerPool(pool) = pool else {
         return None;
     };
     let (source, own) = pool.kafka_group()?;
+    if earlier.is_some_and(|(old, _)| (&old.broker, &old.topic) != (&source.broker, &source.topic))
+    {
+        return Some(format!(
+            "if its consumer group '{own}' has not read '{}' of '{}' before, it runs all jobs that this topic keeps",
+            source.topic, source.broker
+        ));
+    }
     let groups = |namespace: &Namespace| -> BTreeSet<String> {
         let readers = namespace
             .objects

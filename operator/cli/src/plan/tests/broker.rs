@@ -93,3 +93,22 @@ fn a_renamed_pool_is_warned_of_unless_it_keeps_its_consumer_group() {
         );
     }
 }
+
+#[test]
+fn a_pool_that_gets_another_topic_is_warned_of() {
+    let application = |topic: &str| {
+        let source = json!({"kafka": {"broker": "log", "topic": topic}});
+        let spec = json!({
+            "brokers": [{"name": "log", "kafka": {"topics": [{"name": "orders"}, {"name": "refunds"}]}}],
+            "workers": [{"name": "pool", "image": "consumer:1", "source": source}],
+        });
+        alone("AppPlatform", &spec)
+    };
+    let document = plan(&running(&application("orders")), &application("refunds"));
+    let warnings = &component(&document, "alone-pool").warnings;
+    assert_eq!(warnings.len(), 1);
+    assert!(
+        warnings[0].contains("has not read 'refunds'"),
+        "{warnings:?}"
+    );
+}
