@@ -20,7 +20,7 @@ const MARK: &str = "# orlop restore ";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct History {
     pub(crate) timeline: u32,
-    /// Each ancestor with the position at which it ended, oldest first.
+    /// Each ancestor with the position at which this history leaves it, oldest first.
     ancestors: Vec<(u32, Position)>,
     pub(crate) restores: Vec<Mark>,
 }
@@ -79,9 +79,17 @@ impl History {
                 replaced: Replaced::parse(words),
             })
         };
+        let mut ancestors: Vec<(u32, Position)> = text.lines().filter_map(ancestor).collect();
+        // A restore can stop before a failover. PostgreSQL then still lists the timelines that followed, with
+        // their old ends, although the new one has branched off before them.
+        let mut branch = Position(u64::MAX);
+        for (_, end) in ancestors.iter_mut().rev() {
+            branch = branch.min(*end);
+            *end = branch;
+        }
         Self {
             timeline,
-            ancestors: text.lines().filter_map(ancestor).collect(),
+            ancestors,
             restores: text.lines().filter_map(mark).collect(),
         }
     }
@@ -203,5 +211,22 @@ mod tests {
         assert!(!passes(1, "0/3000160") && !passes(3, "0/1"));
         assert_eq!(history.restores[0].to_string(), mark);
         assert!(history.restores[0].is_of("shop/db") && !history.restores[0].is_of("shop/d"));
+    }
+
+    #[test]
+    fn a_restore_to_before_a_failover_leaves_all_that_followed() {
+        let failovers = "1\t0/5000000\tfailover\n2\t0/8000000\tfailover\n";
+        let restored = History::parse(4, &format!("{failovers}3\t0/3000100\tbefore 12\n"));
+        let timelines = [2, 3, 4, 6, 9].map(|number| restored.segment(number).timeline);
+        assert_eq!(timelines, [1, 4, 4, 4, 4]);
+        let passes = |timeline, at: &str| restored.passes(timeline, at.parse().unwrap());
+        assert!(passes(1, "0/3000100") && !passes(1, "0/4000000") && !passes(2, "0/6000000"));
+
+        let left = History::parse(1, "").version(7, Position(0x400_0000), true);
+        assert!(
+            !restored
+                .version(7, Position(0x900_0000), false)
+                .contains(&left)
+        );
     }
 }
