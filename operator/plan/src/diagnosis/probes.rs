@@ -59,6 +59,11 @@ pub(super) fn probe_failure(
             );
             return deployment.map(|_| cause.with_fix(Fix::wait(fix).with_field("probes")));
         }
+    } else if probe.is_none() && status.restart_count == 0 && may_be_connecting(observed, now) {
+        return Some(Cause::new(
+            Reason::Starting,
+            "its pods connect to the broker again".to_owned(),
+        ));
     }
     let cause = |message| {
         let reason = Reason::ProbeFailing;
@@ -130,11 +135,7 @@ fn may_be_starting(
 ) -> bool {
     // A program that answers with an error has started, unless it is about to connect.
     if message.contains("statuscode") {
-        let brokers = observed
-            .references::<BrokerTier>()
-            .filter_map(|it| it.status.as_ref());
-        let mut ready = brokers.filter_map(|status| status.condition(ConditionType::Ready));
-        return ready.any(|it| now.duration_since(it.last_transition_time.0) < CONNECT_TIME);
+        return may_be_connecting(observed, now);
     }
     let time = if observed.existing.iter().any(is_data_service) {
         START_TIME_WITH_DATA
@@ -142,6 +143,15 @@ fn may_be_starting(
         START_TIME
     };
     !has_run_for(status, time, now)
+}
+
+/// Whether the broker of a worker has become ready only a moment ago.
+fn may_be_connecting(observed: &Observed, now: Timestamp) -> bool {
+    let brokers = observed
+        .references::<BrokerTier>()
+        .filter_map(|broker| broker.status.as_ref());
+    let mut ready = brokers.filter_map(|status| status.condition(ConditionType::Ready));
+    ready.any(|ready| now.duration_since(ready.last_transition_time.0) < CONNECT_TIME)
 }
 
 fn is_data_service(object: &ObjectName) -> bool {

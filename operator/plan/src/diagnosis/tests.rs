@@ -196,8 +196,8 @@ fn a_new_pod_may_wait_for_its_data_service() {
 }
 
 #[test]
-fn a_new_pod_has_time_to_connect_after_its_data_service_is_ready() {
-    let reason = |message: &str, ready_secs: i64| {
+fn a_pod_has_time_to_connect_after_its_data_service_is_ready() {
+    let reason = |status: &Value, message: &str, ready_secs: i64| {
         let since = now() - SignedDuration::from_secs(ready_secs);
         let ready = json!({
             "type": "Ready", "status": "True", "reason": "Available", "message": "",
@@ -215,14 +215,19 @@ fn a_new_pod_has_time_to_connect_after_its_data_service_is_ready() {
             )],
             ..with_failed_probe(message, None)
         };
-        let (deployment, pod) = (Deployment::default(), pod(&running_for(200)));
+        let (deployment, pod) = (Deployment::default(), pod(status));
         diagnose(Some(&deployment), &[&pod], &observed, now()).map(|cause| cause.reason)
     };
     let answered = "Readiness probe failed: statuscode: 503";
-    assert_eq!(reason(answered, 5), Some(Reason::Starting));
-    assert_eq!(reason(answered, 60), Some(Reason::ProbeFailing));
+    let (new, mut was_ready) = (running_for(200), running_for(200));
+    was_ready["conditions"] =
+        json!([{"type": "Ready", "status": "False", "lastTransitionTime": now()}]);
+    for status in [&new, &was_ready] {
+        assert_eq!(reason(status, answered, 5), Some(Reason::Starting));
+        assert_eq!(reason(status, answered, 60), Some(Reason::ProbeFailing));
+    }
     let refused = "Readiness probe failed: connection refused";
-    assert_eq!(reason(refused, 60), Some(Reason::Starting));
+    assert_eq!(reason(&new, refused, 60), Some(Reason::Starting));
 }
 
 #[test]
