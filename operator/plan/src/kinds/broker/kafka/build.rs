@@ -230,6 +230,8 @@ transaction.state.log.segment.bytes={segment}
 metadata.log.segment.bytes={segment}
 metadata.max.retention.bytes={segment}
 log.cleaner.dedupe.buffer.size=16777216
+# A killed node has the deleted records of this time again, such as dead letters that were requeued.
+log.flush.start.offset.checkpoint.interval.ms=1000
 
 # Ten years. With the default of a week, a pool that has no workers for so long would lose its position.
 offsets.retention.minutes=5256000
