@@ -8,6 +8,7 @@ use kube::ResourceExt as _;
 use orlop_suites::{
     WAIT_MAX, eventually,
     lives::{Ledger, get},
+    observe_for,
 };
 
 use crate::{cluster::shard_of, life::Life, settling::FIXES_MAX, witness::Content};
@@ -16,6 +17,8 @@ use crate::{cluster::shard_of, life::Life, settling::FIXES_MAX, witness::Content
 const EFFECT_WITHIN: Duration = Duration::from_secs(90);
 /// A killed worker repeats its last jobs. A run that is older than this must have been recorded as done.
 const REPEAT_WINDOW: Duration = Duration::from_secs(10);
+/// A node of Kafka that is killed this soon after its start forgets which dead letters were requeued.
+const FIRST_CHECKPOINT: Duration = Duration::from_secs(30);
 
 impl Life {
     pub(crate) async fn check(&mut self) -> Result<()> {
@@ -150,6 +153,9 @@ impl Life {
         if !self.manifest.has_pools {
             self.toggle("workers").await?;
             self.check().await?;
+        }
+        if self.engine.section == "kafka" {
+            observe_for(FIRST_CHECKPOINT, "a new node begins to record deletions").await;
         }
         let numbers = self.witness.write(true).await?;
         eventually(WAIT_MAX, "the dead letters are done", async || {

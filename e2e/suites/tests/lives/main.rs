@@ -7,6 +7,7 @@ mod cluster;
 mod life;
 mod losses;
 mod manifests;
+mod replayed;
 mod seeded;
 mod settling;
 mod witness;

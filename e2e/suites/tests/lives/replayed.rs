@@ -1,0 +1,32 @@
+//! The shortest steps for faults that were found once. A seed would reach each of them only now and then.
+
+use anyhow::Result;
+
+use crate::{live, parse};
+
+macro_rules! lives {
+    ($($name:ident: $engine:literal, $steps:literal;)*) => {$(
+        #[tokio::test]
+        #[ignore = "takes some minutes: cargo xtask soak lives"]
+        async fn $name() -> Result<()> {
+            live($engine, &parse($steps)?).await
+        }
+    )*};
+}
+
+lives! {
+    postgres_is_protected_after_a_restore_to_before_a_failover:
+        "postgres", "start:postgres.standbys=1 lose-all-pods lose-all-pods lose-all-pods restore:3";
+    postgres_has_a_way_out_when_its_primary_is_lost_while_the_standby_is_away:
+        "postgres", "start:postgres.standbys=1 keep-away:1 +lose-volume:0";
+    mongodb_archives_right_after_the_loss_of_its_keys:
+        "mongodb", "start lose-secret:keys";
+    mongodb_takes_no_data_from_the_volumes_of_removed_members:
+        "mongodb", "start:mongodb.members=3 toggle:backup usual:mongodb.members=1 reapply-changed:mongodb.members=3";
+    rabbitmq_forms_no_second_cluster_from_the_volumes_of_removed_nodes:
+        "rabbitmq", "start:rabbitmq.nodes=3 usual:rabbitmq.nodes=1 move:claims +lose-secret usual:rabbitmq.nodes=3";
+    kafka_does_not_get_requeued_dead_letters_back_when_it_is_killed:
+        "kafka", "start requeue lose-all-pods requeue";
+    kafka_with_three_nodes_survives_its_secrets_and_requeues_for_one_pool:
+        "kafka", "start:kafka.nodes=3 requeue lose-secret lose-volume:1 move:claims";
+}
