@@ -30,6 +30,9 @@ pub(crate) struct Store {
     pub(crate) may_be_needed: bool,
     /// Numbers that the last Restore must have removed.
     pub(crate) undone: Range<u64>,
+    /// Whether the last Restore has brought replaced data back. That may be the empty database from after a loss,
+    /// which has no right to the store.
+    has_old_data: bool,
     /// Oldest first.
     targets: Vec<Target>,
     /// The last Restore, with the data that it has replaced.
@@ -134,6 +137,7 @@ impl Life {
         };
         if self.has_succeeded(&name).await? {
             let (mut book, store) = (self.witness.book().await, &mut self.data.store);
+            store.has_old_data = !target.spec["from"].is_null();
             store.undone = target.later.unwrap_or(book.next)..book.next;
             store.replaced = Some((name, std::mem::replace(&mut book.ledger, target.ledger)));
             (store.newest, store.may_be_needed) = (Ledger::default(), false);
@@ -187,15 +191,7 @@ impl Life {
                 self.find(&format!("{error:#}")).await;
             }
             self.data.is_loss_unreported = false;
-            let ledger = self.data.store.newest.clone();
-            self.begin_restore(Target {
-                spec: json!({}),
-                ledger,
-                later: None,
-            })
-            .await?;
-            self.finish_backup_or_restore().await?;
-            return Ok(false);
+            return self.restore_newest().await.map(|()| false);
         }
         let began = Instant::now();
         loop {
@@ -203,6 +199,10 @@ impl Life {
             let Err(error) = eventually(REACTION, "DataProtected is true", is_true).await else {
                 return Ok(true);
             };
+            let is_refused = self.protection(|reason| reason == "DataConflict").await;
+            if is_refused.is_ok() && self.data.store.has_old_data {
+                return self.restore_newest().await.map(|()| false);
+            }
             // The condition has no remedy as data, so the life takes back what it has changed about the backups.
             let is_starting = self.protection(|reason| reason == "Starting").await.is_ok();
             let working = self.working.component.clone();
@@ -215,6 +215,16 @@ impl Life {
                 error.root_cause()
             );
         }
+    }
+
+    async fn restore_newest(&mut self) -> Result<()> {
+        let target = Target {
+            spec: json!({}),
+            ledger: self.data.store.newest.clone(),
+            later: None,
+        };
+        self.begin_restore(target).await?;
+        self.finish_backup_or_restore().await
     }
 
     async fn lacks_stored_writes(&self) -> Result<bool> {

@@ -21,6 +21,8 @@ lives! {
         "postgres", "start:postgres.standbys=1 keep-away:1 +lose-volume:0";
     mongodb_archives_right_after_the_loss_of_its_keys:
         "mongodb", "start lose-secret:keys";
+    mongodb_gets_its_store_back_after_an_undo_to_an_empty_database:
+        "mongodb", "start lose-volume:0 undo";
     mongodb_takes_no_data_from_the_volumes_of_removed_members:
         "mongodb", "start:mongodb.members=3 toggle:backup usual:mongodb.members=1 reapply-changed:mongodb.members=3";
     rabbitmq_forms_no_second_cluster_from_the_volumes_of_removed_nodes:
