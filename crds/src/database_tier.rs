@@ -269,6 +269,9 @@ crate::status! {
         /// Content of the store. Absent without a backup.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub backup: Option<BackupsStatus>,
+        /// Why the condition `DataProtected` is false, with the fix as data. Absent while it is true.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub protection_cause: Option<crate::RootCause>,
         /// The running or the last restore.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub restore: Option<RestoreRecord>,

@@ -7,7 +7,7 @@ use std::{
 
 use anyhow::{Context as _, Result, ensure};
 use jiff::{SignedDuration, Timestamp};
-use orlop_crds::{CommonStatus as _, ConditionType, restore::RestorePhase};
+use orlop_crds::{CommonStatus as _, ConditionType, Reason, restore::RestorePhase};
 use orlop_suites::{database::Database, eventually, lives::Ledger, ready_object};
 use serde_json::{Value, json};
 
@@ -199,15 +199,15 @@ impl Life {
             let Err(error) = eventually(REACTION, "DataProtected is true", is_true).await else {
                 return Ok(true);
             };
-            let is_refused = self.protection(|reason| reason == "DataConflict").await;
-            if is_refused.is_ok() && self.data.store.has_old_data {
-                return self.restore_newest().await.map(|()| false);
-            }
-            // The condition has no remedy as data, so the life takes back what it has changed about the backups.
-            let is_starting = self.protection(|reason| reason == "Starting").await.is_ok();
-            let working = self.working.component.clone();
-            if !is_starting && self.take_back("backup.", working).await? {
-                return Ok(false);
+            match self.database().status().await?.protection_cause {
+                // Its command is a Restore, whose effect on the ledger the life must know.
+                Some(cause) if cause.reason == Reason::DataConflict => {
+                    if self.data.store.has_old_data {
+                        return self.restore_newest().await.map(|()| false);
+                    }
+                }
+                Some(cause) if self.execute(&cause).await? => return Ok(false),
+                _ => (),
             }
             ensure!(
                 began.elapsed() < patience()?,

@@ -117,7 +117,7 @@ impl Life {
     }
 
     /// Returns whether the remedy is one that a program can execute.
-    async fn execute(&mut self, cause: &RootCause) -> Result<bool> {
+    pub(crate) async fn execute(&mut self, cause: &RootCause) -> Result<bool> {
         let remedy = cause.remedy.as_ref().context("the cause has no remedy")?;
         match (remedy.kind, remedy.commands.first(), &remedy.field) {
             (RemedyType::Command, Some(command), _) => self.run(command).await.map(|()| true),
@@ -134,7 +134,7 @@ impl Life {
     }
 
     /// Gives the fields at this path the values of an earlier component. Returns whether any has changed since.
-    pub(crate) async fn take_back(&mut self, field: &str, earlier: Value) -> Result<bool> {
+    async fn take_back(&mut self, field: &str, earlier: Value) -> Result<bool> {
         // A tier says `spec.postgres.storage`, and an application `spec.databases[data].postgres.storage`.
         let field = field.trim_start_matches("spec.");
         let of_component = field

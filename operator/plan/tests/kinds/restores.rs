@@ -183,6 +183,13 @@ fn the_condition_names_why_the_data_is_not_protected() {
         let condition = status.condition(ConditionType::DataProtected).unwrap();
         assert_eq!(condition.reason, reason.as_str(), "{}", condition.message);
         assert!(status.is_ready(), "{reason}");
+        let cause = status
+            .protection_cause
+            .inspect(crate::fixes::assert_is_executable);
+        assert_eq!(
+            cause.map_or(Reason::Available, |cause| cause.reason),
+            reason
+        );
         let until = status.backup.and_then(|backup| backup.reachable_until);
         assert_eq!(until.is_none(), reaches_the_present, "{reason}");
     }

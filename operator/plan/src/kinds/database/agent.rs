@@ -20,10 +20,11 @@ use orlop_crds::{
 use serde_json::Value;
 
 use crate::{
-    engine::validation::NAME_CHARS_MAX,
+    Kind, ObjectName,
+    engine::{remedy, validation::NAME_CHARS_MAX},
     kube::pods,
     names::at_most,
-    tier::{DataNodes, Mounted, Rendering, Storage},
+    tier::{self, DataNodes, Mounted, Rendering, Storage},
 };
 
 pub(super) const HEALTH: (&str, u16) = ("health", HEALTH_PORT);
@@ -72,6 +73,25 @@ impl Agent {
         match self {
             Self::Postgres => at_most(database, NAME_CHARS_MAX, "pg-drill"),
             Self::MongoDb => at_most(database, NAME_CHARS_MAX, "mongo-drill"),
+        }
+    }
+
+    /// The path of a setting in the spec of a database, for a cause whose failing object is `blamed`.
+    pub(super) fn field(self, database: &str, setting: &str, blamed: &str) -> Option<String> {
+        let server = self.server(database);
+        let mut of_server = [Kind::Deployment, Kind::PersistentVolumeClaim].into_iter();
+        if setting == "store"
+            || of_server.any(|kind| blamed == ObjectName::new(kind, &server).to_string())
+        {
+            let of_volume = ["storage", "storageClassName"];
+            return remedy::within("spec.backup", &["resources", "store"], setting)
+                .or_else(|| remedy::within("spec.backup.store.volume", &of_volume, setting))
+                .or_else(|| remedy::within("spec.backup.store.s3", &["path"], setting))
+                .or_else(|| remedy::of_all_pods("spec", setting));
+        }
+        match self {
+            Self::Postgres => tier::field("spec.postgres", setting),
+            Self::MongoDb => tier::field("spec.mongodb", setting),
         }
     }
 

@@ -22,9 +22,7 @@ use self::{
 };
 use crate::{
     BrokenRule, Invalid, Kind, Needs, ObjectName, Observed, Reconcile, Report, Settings,
-    engine::{remedy, rules},
-    program::bindings,
-    tier,
+    engine::rules, program::bindings, tier,
 };
 
 impl Reconcile for DatabaseTier {
@@ -79,22 +77,7 @@ impl Reconcile for DatabaseTier {
     }
 
     fn field(&self, setting: &str, cause: &RootCause) -> Option<String> {
-        let spec = &self.spec;
-        let server = Agent::of(spec)?.server(self.metadata.name.as_deref()?);
-        let mut of_server = [Kind::Deployment, Kind::PersistentVolumeClaim].into_iter();
-        if of_server.any(|kind| cause.object == ObjectName::new(kind, &server).to_string()) {
-            let of_volume = ["storage", "storageClassName"];
-            return remedy::within("spec.backup", &["resources"], setting)
-                .or_else(|| remedy::within("spec.backup.store.volume", &of_volume, setting))
-                .or_else(|| remedy::within("spec.backup.store.s3", &["path"], setting))
-                .or_else(|| remedy::of_all_pods("spec", setting));
-        }
-        let engine = if spec.is_mongodb() {
-            "spec.mongodb"
-        } else {
-            "spec.postgres"
-        };
-        tier::field(engine, setting)
+        Agent::of(&self.spec)?.field(self.metadata.name.as_deref()?, setting, &cause.object)
     }
 
     fn plan(

@@ -12,8 +12,9 @@ use orlop_crds::{
 
 use super::Backups;
 use crate::{
-    ConditionUpdate,
+    ConditionUpdate, Kind, ObjectName,
     diagnosis::{self, Cause},
+    engine::remedy,
     kinds::database::agent::Agent,
     kube::stable::whole_second,
     program::job,
@@ -71,21 +72,41 @@ impl<'a> Protection<'a> {
         })
     }
 
-    pub(crate) fn condition(&self) -> Option<ConditionUpdate> {
-        let kind = ConditionType::DataProtected;
+    /// Why the data is not protected.
+    pub(crate) fn cause(&self) -> Option<RootCause> {
+        let Backups {
+            agent,
+            tier,
+            recorded,
+            observed,
+            ..
+        } = self.backups;
         let server = self.backups.server();
-        let cause = match (server.absence(self.backups.observed, self.now), self.store) {
-            (Some(cause), _) => Some(self.backups.explain(cause)),
-            (None, Some(store)) => self.cause(store).or_else(|| self.failed_drill()),
+        let mut cause = match (server.absence(observed, self.now), self.store) {
+            (Some(cause), _) => self.backups.explain(cause),
+            (None, Some(store)) => self.cause_in(store).or_else(|| self.failed_drill())?,
             (None, None) if self.is_polled => {
                 let message = "the backup server has not read the store yet".to_owned();
-                Some(server.cause(Reason::Starting, message))
+                server.cause(Reason::Starting, message)
             }
-            (None, None) => {
-                let recorded = self.backups.recorded.condition(kind)?;
-                return ConditionUpdate::unchanged(recorded, kind);
-            }
+            (None, None) => return recorded.protection_cause.clone(),
         };
+        let (database, blamed) = (
+            ObjectName::new(Kind::DatabaseTier, &tier.name),
+            cause.object.clone(),
+        );
+        remedy::complete(&mut cause, &database, |setting| {
+            agent.field(&tier.name, setting, &blamed)
+        });
+        Some(cause)
+    }
+
+    /// The condition for the result of [`Self::cause`].
+    pub(crate) fn condition(&self, cause: Option<&RootCause>) -> Option<ConditionUpdate> {
+        let kind = ConditionType::DataProtected;
+        if cause.is_none() && !self.is_polled {
+            return ConditionUpdate::unchanged(self.backups.recorded.condition(kind)?, kind);
+        }
         let is_nearly_full = self.store.is_some_and(|it| it.space == Space::NearlyFull);
         let protected = if is_nearly_full {
             "a restore can reach the present state; the volume of the backups is nearly full, so \
@@ -96,12 +117,12 @@ impl<'a> Protection<'a> {
         Some(ConditionUpdate {
             kind,
             status: cause.is_none(),
-            reason: cause.as_ref().map_or(Reason::Available, |it| it.reason),
-            message: cause.map_or_else(|| protected.to_owned(), |it| it.to_string()),
+            reason: cause.map_or(Reason::Available, |cause| cause.reason),
+            message: cause.map_or_else(|| protected.to_owned(), RootCause::to_string),
         })
     }
 
-    fn cause(&self, store: &StoreStatus) -> Option<RootCause> {
+    fn cause_in(&self, store: &StoreStatus) -> Option<RootCause> {
         let server = self.backups.server();
         if let Some(problem) = &store.problem {
             return Some(server.problem(problem));

@@ -217,7 +217,11 @@ impl Server<'_> {
         let lack = needed(self.store).find_map(|secret| {
             let message = credentials::lack(secret.name, secret.keys, observed)?;
             let name = ObjectName::new(Kind::Secret, secret.name);
-            Some(Cause::config_missing(secret.name, message).at(component, &name))
+            let reason = Reason::ConfigMissing;
+            let fix = Fix::from(reason)
+                .with_field("store")
+                .with_value(secret.name);
+            Some(RootCause::new(reason, component, &name, message).with_fix(fix))
         });
         let pods = observed.pods.iter();
         let pods = pods.filter(|pod| metadata::label(&pod.metadata, labels::ROLE) == Some(ROLE));
@@ -245,12 +249,13 @@ impl Server<'_> {
             StoreProblem::Refused(cause) => (
                 Reason::CredentialsRefused,
                 cause.clone(),
-                Fix::outside("correct the Secrets that the store names"),
+                Fix::outside("correct the Secrets that the store names").with_field("store"),
             ),
             StoreProblem::Unreadable(cause) => (
                 Reason::BackupFailed,
                 format!("the store cannot be read: {}", diagnosis::quoted(cause)),
-                Fix::outside("check the address, the bucket and the certificate of the store"),
+                Fix::outside("check the address, the bucket and the certificate of the store")
+                    .with_field("store"),
             ),
             StoreProblem::OtherTier(other) => (
                 Reason::DataConflict,
@@ -260,8 +265,13 @@ impl Server<'_> {
             StoreProblem::EarlierDatabase => (
                 Reason::DataConflict,
                 "the store has the backups of an earlier database of this name".to_owned(),
-                Fix::outside(
-                    "bring that data back with a Restore, or give this database an empty store",
+                Fix::run(
+                    [format!("orlop db restore {} --yes", self.database)],
+                    format!(
+                        "bring that data back with `orlop db restore {}`, which sets the present data aside, or \
+                         give this database an empty store",
+                        self.database
+                    ),
                 ),
             ),
         };

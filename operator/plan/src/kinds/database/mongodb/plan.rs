@@ -108,7 +108,10 @@ pub(in crate::kinds::database) fn plan(
         .as_ref()
         .and_then(|it| it.recent(now));
     let protection = backups.map(|it| Protection::new(it, store, now));
-    let condition = protection.as_ref().and_then(Protection::condition);
+    status.protection_cause = protection.as_ref().and_then(Protection::cause);
+    let condition = protection
+        .as_ref()
+        .and_then(|protection| protection.condition(status.protection_cause.as_ref()));
     status.backup = protection.as_ref().and_then(Protection::status);
     (status.restore, status.old_data) = (restore.record, restore.old_data);
     // Failed probes and the Secrets of a store are not watched, and an answer becomes newer than the start

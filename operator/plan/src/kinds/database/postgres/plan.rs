@@ -73,13 +73,15 @@ pub(crate) fn plan(pass: Pass<'_>, now: Timestamp) -> Report<DatabaseTierStatus>
         .map(|backups| Protection::new(backups, reading, now));
     let status = DatabaseTierStatus {
         backup: protection.as_ref().and_then(Protection::status),
+        protection_cause: protection.as_ref().and_then(Protection::cause),
         old_data: restoring::old_data(pass, restore.as_ref(), reading),
         restore,
         flows: flows::of(pass),
         ..view.status(&runner.image)
     };
     let readiness = view.readiness(turn, !restarts.outdated.is_empty(), &status.old_data);
-    let condition = protection.as_ref().and_then(Protection::condition);
+    let condition =
+        protection.and_then(|protection| protection.condition(status.protection_cause.as_ref()));
     // Failed probes and the Secrets of a store are not watched.
     let is_settled = present_reason(readiness.as_ref(), Some(recorded)) == Some(Reason::Available)
         && condition.as_ref().is_none_or(|condition| condition.status);
