@@ -184,7 +184,9 @@ impl Reason {
             Self::NameTaken => "another owner has an object with a name that Orlop needs",
             Self::InvalidSpec => "the API server accepted the spec, but Orlop cannot run it",
             Self::RuleBroken => "the spec breaks a rule of its Environment, and is held back",
-            Self::ApplyFailed => "the API server rejected a write or did not answer",
+            Self::ApplyFailed => {
+                "the API server has refused a write, or a broker a topic or a queue"
+            }
             Self::QuotaExceeded => "a ResourceQuota of the namespace is too small for the pods",
             Self::PodsForbidden => {
                 "a policy of the cluster or of the namespace does not allow the pods"

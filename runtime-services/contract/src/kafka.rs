@@ -107,7 +107,8 @@ pub struct TopicState {
     pub finished: Option<u64>,
 }
 
-/// Creates a topic, or gives an existing one the declared settings. It can be repeated.
+/// Creates a topic, or gives an existing one the declared settings. It can be repeated. The answer is `null`,
+/// or the reason for which Kafka would refuse it again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Declare {

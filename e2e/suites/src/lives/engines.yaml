@@ -147,3 +147,5 @@ engines:
         - [{name: kept}, {name: jobs, retry: {attempts: 3, backoff: 1s, maxBackoff: 5s}}, {name: more}]
         extreme:
         - [{name: kept, partitions: 100, retention: 87600h}, {name: jobs, deadLetter: {keep: 1176h}}]
+        wrong:
+        - [{name: kept}, {name: jobs}, {name: pay.in}, {name: pay_in}]

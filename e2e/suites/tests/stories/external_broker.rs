@@ -50,7 +50,11 @@ async fn an_api_publishes_to_a_rabbitmq_with_tls_and_workers_scale_on_it() -> Re
         // Pods read the binding when they start.
         let restart = ["delete", "pods", "-n", namespace.name(), "-l", "app.kubernetes.io/name=api"];
         namespace.cluster.kubectl(&restart).await?;
-        an_event_starts_a_worker(namespace, &app).await
+        an_event_starts_a_worker(namespace, &app).await?;
+
+        let restrict = ["exec", "-n", namespace.name(), "broker-0", "--", "rabbitmqctl", "set_vhost_limits", "-p", "orlop", r#"{"max-queues": 1}"#];
+        namespace.cluster.kubectl(&restrict).await?;
+        a_refusal_is_named(namespace, &app, "rabbitmq/queues", ["orders", "refunds"]).await
     })
     .await
 }
@@ -80,7 +84,8 @@ async fn an_api_publishes_to_an_external_kafka_and_workers_scale_on_it() -> Resu
         ready_object(namespace, &broker(), WAIT_MAX).await?;
         let restart = ["delete", "pods", "-n", namespace.name(), "-l", "app.kubernetes.io/name=api"];
         namespace.cluster.kubectl(&restart).await?;
-        an_event_starts_a_worker(namespace, &app).await
+        an_event_starts_a_worker(namespace, &app).await?;
+        a_refusal_is_named(namespace, &app, "kafka/topics", ["shop.orders_v1", "shop_orders_v1"]).await
     })
     .await
 }
@@ -116,6 +121,25 @@ async fn an_event_starts_a_worker(namespace: &TestNamespace, app: &Value) -> Res
         Ok(())
     })
     .await
+}
+
+/// Adds an entry to the broker's `list` that the broker refuses, and takes it back.
+async fn a_refusal_is_named(
+    namespace: &TestNamespace,
+    app: &Value,
+    list: &str,
+    [present, refused]: [&str; 2],
+) -> Result<()> {
+    let both = json!([{"name": present}, {"name": refused}]);
+    namespace
+        .apply(&with(
+            app.clone(),
+            &format!("/spec/brokers/0/{list}"),
+            both,
+        )?)
+        .await?;
+    wait_for_reason(namespace, &broker(), "ApplyFailed", &[refused], WAIT_MAX).await?;
+    namespace.start(app).await.map(drop)
 }
 
 /// The application's broker.

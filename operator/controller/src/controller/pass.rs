@@ -1,7 +1,7 @@
 //! One pass over one object.
 
 use jiff::{SignedDuration, Timestamp};
-use orlop_plan::{Action, Owner, Plan, Reconciler, adds_owner_reference};
+use orlop_plan::{Action, Failure, ObjectName, Owner, Plan, Reconciler, adds_owner_reference};
 use tokio::time::Instant;
 
 use super::{Controller, Outcome, RecentWrites};
@@ -11,7 +11,7 @@ use crate::{
     key::ObjectKey,
     kinds::Primary,
     observe::observe,
-    protocols,
+    protocols::{self, Refusal},
     report::{Reported, report},
 };
 
@@ -61,36 +61,31 @@ impl<K: Primary> Controller<K> {
         } else {
             writer.apply_all(writes).await
         };
-        let outcome = match result {
-            Ok(()) => match self.perform(key, actions).await {
-                Ok(()) => {
-                    let is_polled = !reconciler.unwatched(&observed).is_empty();
-                    let next = is_polled.then(|| now + UNWATCHED_INTERVAL);
-                    let wake_at = wake_at.into_iter().chain(next).min();
-                    wake_at.map_or(Outcome::Done, Outcome::WakeAt)
-                }
-                Err(error) => Outcome::Error(error.into()),
-            },
-            Err(Stop::Failed(failure)) => {
-                status = object.failed(status, &failure, now);
-                notices = failure
-                    .notice(object.status(), &status)
-                    .into_iter()
-                    .collect();
-                let actions = if failure.allows_actions() {
-                    actions
-                } else {
-                    Vec::new()
-                };
-                let performed = self.perform(key, actions).await;
-                performed.map_or_else(
-                    |error| Outcome::Error(error.into()),
-                    |()| Outcome::Failed(failure),
-                )
-            }
+        let failed_write = match result {
+            Ok(()) => None,
+            Err(Stop::Failed(failure)) => Some(failure),
             Err(Stop::Stale) => return self.end(key, effects, None, Outcome::Stale),
             Err(Stop::Unclear(error)) => {
                 return self.end(key, effects, None, Outcome::Error(error));
+            }
+        };
+        let error = match &failed_write {
+            Some(failure) if !failure.allows_actions() => None,
+            _ => self.perform(key, actions).await.err(),
+        };
+        let failure = failed_write.or_else(|| Self::refusal(key, error.as_ref()?));
+        if let Some(failure) = &failure {
+            status = object.failed(status, failure, now);
+            notices = Vec::from_iter(failure.notice(object.status(), &status));
+        }
+        let outcome = match (error, failure) {
+            (Some(error), _) => Outcome::Error(error.into()),
+            (None, Some(failure)) => Outcome::Failed(failure),
+            (None, None) => {
+                let is_polled = !reconciler.unwatched(&observed).is_empty();
+                let next = is_polled.then(|| now + UNWATCHED_INTERVAL);
+                let wake_at = wake_at.into_iter().chain(next).min();
+                wake_at.map_or(Outcome::Done, Outcome::WakeAt)
             }
         };
         let reported = report(context, object, &status, &notices, now).await;
@@ -128,6 +123,16 @@ impl<K: Primary> Controller<K> {
         recent.commanded = Some(Timestamp::now());
         self.context.pollers.poll_now(&(K::KIND, key.clone()));
         result
+    }
+
+    /// `None` if the failed command may succeed at its next attempt.
+    fn refusal(key: &ObjectKey, error: &anyhow::Error) -> Option<Failure> {
+        let Refusal { detail, fix } = error.downcast_ref()?;
+        Some(Failure::CommandRefused {
+            target: ObjectName::new(K::KIND, &key.name),
+            detail: detail.clone(),
+            fix: fix.clone(),
+        })
     }
 
     /// Time until which the next pass must wait.

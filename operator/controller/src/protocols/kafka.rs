@@ -2,19 +2,20 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, anyhow, bail};
 use http::{Method, StatusCode};
 use jiff::Timestamp;
 use orlop_contract::{
     kafka::{AGENT_PORT, Declare, StateRequest},
     worker::{BrokerError, BrokerErrorKind},
 };
+use orlop_crds::Fix;
 use orlop_plan::{KafkaReading, KafkaSource, KafkaTask, ReadFailure};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
-use super::Perform;
+use super::{Perform, Refusal};
 use crate::{http_client::Connection, pollers::Poll};
 
 /// The Service may still lead to an agent in a lost zone. The next attempt probably reaches the other one.
@@ -39,7 +40,17 @@ impl Perform for KafkaTask {
         let result = timeout(COMMAND_DEADLINE, call(&self.source, Declare::PATH, &body)).await;
         let result =
             result.with_context(|| format!("failed to declare topic '{topic}' in time"))?;
-        result.map_err(|failure| anyhow!("failed to declare topic '{topic}': Kafka {failure}"))
+        let refusal: Option<String> = result
+            .map_err(|failure| anyhow!("failed to declare topic '{topic}': Kafka {failure}"))?;
+        if let Some(cause) = refusal {
+            let fix =
+                "change or remove that topic, or ask the owner of an external Kafka to allow it";
+            bail!(Refusal {
+                detail: format!("Kafka refuses to create or change the topic '{topic}': {cause}"),
+                fix: Fix::change("spec.kafka.topics", fix).with_value(topic),
+            });
+        }
+        Ok(())
     }
 }
 

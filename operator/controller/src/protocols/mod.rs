@@ -16,9 +16,10 @@ mod replicated;
 mod valkey;
 mod workers;
 
-use std::sync::Arc;
+use std::{fmt, sync::Arc};
 
 use jiff::Timestamp;
+use orlop_crds::Fix;
 use orlop_plan::{Action, Snapshots, Sources};
 
 use crate::{informers::Queues, key::Reader, pollers::PollersOf, statistics::Servers};
@@ -28,6 +29,19 @@ trait Perform {
     /// # Errors
     /// The command has failed. The next pass plans again from a new poll.
     async fn perform(&self) -> anyhow::Result<()>;
+}
+
+/// The error of a command that would be refused again. The status shows it, because waiting cannot help.
+#[derive(Debug)]
+pub(crate) struct Refusal {
+    pub(crate) detail: String,
+    pub(crate) fix: Fix,
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.detail)
+    }
 }
 
 macro_rules! clients {

@@ -69,13 +69,20 @@ impl Write {
     }
 }
 
-/// A failed write that the status reports.
+/// A failed write or command that the status reports.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
     /// The name belongs to an object of another owner.
     NameTaken { target: ObjectName, owner: String },
     /// The API server refused the write and would refuse it again. The message is its answer.
     Refused { target: ObjectName, message: String },
+    /// The data service `target` refused a command and would refuse it again, such as a topic with a name that
+    /// Kafka does not allow.
+    CommandRefused {
+        target: ObjectName,
+        detail: String,
+        fix: Fix,
+    },
 }
 
 impl Failure {
@@ -89,6 +96,9 @@ impl Failure {
 
     /// The fix, if there is a better one than that of the reason.
     pub(super) fn fix(&self) -> Option<Fix> {
+        if let Self::CommandRefused { fix, .. } = self {
+            return Some(fix.clone());
+        }
         let sentence = "correct the cause that the API server names; a claim can only grow, so take other \
                         changes back, or delete the claim if it is still Pending";
         self.is_refused_claim()
@@ -112,6 +122,9 @@ impl Failure {
                 target,
                 format!("the API server refuses it: {message}"),
             ),
+            Self::CommandRefused { target, detail, .. } => {
+                (Reason::ApplyFailed, target, detail.clone())
+            }
         }
     }
 

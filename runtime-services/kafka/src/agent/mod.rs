@@ -122,7 +122,7 @@ async fn state(agent: State<Arc<Agent>>, request: Json<StateRequest>) -> Answer<
     call(agent.0, move |agent| agent.state(&request)).await
 }
 
-async fn declare(agent: State<Arc<Agent>>, request: Json<Declare>) -> Answer<()> {
+async fn declare(agent: State<Arc<Agent>>, request: Json<Declare>) -> Answer<Option<String>> {
     call(agent.0, move |agent| agent.declare(&request)).await
 }
 

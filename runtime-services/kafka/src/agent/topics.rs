@@ -94,7 +94,28 @@ impl Agent {
             .collect()
     }
 
-    pub(super) fn declare(&self, declare: &Declare) -> KafkaResult<()> {
+    /// Returns the reason if Kafka refuses the topic, and would do so again.
+    pub(super) fn declare(&self, declare: &Declare) -> KafkaResult<Option<String>> {
+        use RDKafkaErrorCode as Code;
+        match self.create_or_change(declare) {
+            // The operator has checked the name itself, and the library drops Kafka's own explanation.
+            Err(KafkaError::AdminOp(Code::InvalidTopic)) => Ok(Some(
+                "its name is reserved, or differs from that of another topic only in '.' and '_'"
+                    .to_owned(),
+            )),
+            Err(KafkaError::AdminOp(
+                code @ (Code::ClusterAuthorizationFailed
+                | Code::InvalidConfig
+                | Code::InvalidPartitions
+                | Code::InvalidRequest
+                | Code::PolicyViolation
+                | Code::TopicAuthorizationFailed),
+            )) => Ok(Some(code.to_string())),
+            other => other.map(|()| None),
+        }
+    }
+
+    fn create_or_change(&self, declare: &Declare) -> KafkaResult<()> {
         let (name, options) = (declare.topic.as_str(), admin_options(CHANGE_TIMEOUT));
         let retention = declare.retention_millis.value().to_string();
         let metadata = self.reader.fetch_metadata(Some(name), TIMEOUT)?;

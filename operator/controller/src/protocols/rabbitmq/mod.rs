@@ -11,10 +11,11 @@ mod metrics;
 
 use std::{collections::BTreeSet, time::Duration};
 
-use anyhow::anyhow;
+use anyhow::{anyhow, bail};
 use http::{Method, StatusCode};
 use jiff::Timestamp;
 use orlop_contract::queue::PROMETHEUS_PORT;
+use orlop_crds::Fix;
 use orlop_plan::{
     RabbitMqSource, RabbitMqTask, ReadFailure,
     broker::{
@@ -26,7 +27,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
 use self::definitions::Definitions;
-use super::Perform;
+use super::{Perform, Refusal};
 use crate::{
     http_client::{Answer, Connection},
     pollers::Poll,
@@ -69,9 +70,7 @@ impl Poll for RabbitMqSource {
 
 impl Perform for RabbitMqTask {
     async fn perform(&self) -> anyhow::Result<()> {
-        let Self { source, action } = self;
-        let result = perform(source, action).await;
-        result.map_err(|failure| anyhow!("failed to {action}: the broker {failure}"))
+        perform(&self.source, &self.action).await
     }
 }
 
@@ -100,26 +99,39 @@ async fn read(source: &RabbitMqSource) -> Result<BrokerReading, ReadFailure> {
 ///
 /// # Errors
 /// A failed call, or the error of the broker.
-async fn perform(source: &RabbitMqSource, action: &Action) -> Result<(), ReadFailure> {
+async fn perform(source: &RabbitMqSource, action: &Action) -> anyhow::Result<()> {
     let deadline = match action {
         Action::AddMember(_) | Action::RemoveMember(_) => MEMBER_DEADLINE,
         _ => DEADLINE,
     };
-    until(deadline, async {
+    let (method, path, body) = request(&source.vhost, action);
+    let root = source
+        .external
+        .as_ref()
+        .map_or("", |external| &external.path);
+    let sending = until(deadline, async {
         let mut connection = management(source, &source.host).await?;
-        let (method, path, body) = request(&source.vhost, action);
-        let path = format!(
-            "{}{path}",
-            source.external.as_ref().map_or("", |it| &it.path)
-        );
-        let answer = connection.ask(&method, &path, body.as_ref()).await?;
-        let is_gone = method == Method::DELETE && answer.status == StatusCode::NOT_FOUND;
-        if answer.status.is_success() || is_gone {
-            return Ok(());
+        connection
+            .ask(&method, &format!("{root}{path}"), body.as_ref())
+            .await
+    });
+    let failed = |failure| anyhow!("failed to {action}: the broker {failure}");
+    let answer = sending.await.map_err(failed)?;
+    match answer.status {
+        status if status.is_success() => Ok(()),
+        StatusCode::NOT_FOUND if method == Method::DELETE => Ok(()),
+        // A poll with this password has just succeeded, so 401 means that the user lacks a right.
+        StatusCode::BAD_REQUEST | StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN
+            if source.external.is_some() =>
+        {
+            let fix = "change or remove that queue, or ask the owner of the broker to allow it";
+            bail!(Refusal {
+                detail: format!("the broker refuses to {action}: {}", reason(&answer)),
+                fix: Fix::change("spec.rabbitmq.queues", fix),
+            })
         }
-        Err(failure(&answer))
-    })
-    .await
+        _ => Err(failed(failure(&answer))),
+    }
 }
 
 async fn within<T>(work: impl Future<Output = Result<T, ReadFailure>>) -> Result<T, ReadFailure> {
@@ -292,16 +304,20 @@ fn failure(answer: &Answer) -> ReadFailure {
     if answer.status == StatusCode::UNAUTHORIZED {
         return ReadFailure::CredentialsRefused("user or password is wrong".to_owned());
     }
+    ReadFailure::Failed(format!("{}: {}", answer.status, reason(answer)))
+}
+
+/// What the broker says about a failed call.
+fn reason(answer: &Answer) -> String {
     let text = String::from_utf8_lossy(&answer.body);
     let reason = serde_json::from_str::<Value>(&text)
         .ok()
         .and_then(|value| Some(value.get("reason")?.as_str()?.to_owned()));
-    let quoted: String = reason
+    reason
         .unwrap_or_else(|| text.into_owned())
         .chars()
         .take(QUOTED_CHARS_MAX)
-        .collect();
-    ReadFailure::Failed(format!("{}: {quoted}", answer.status))
+        .collect()
 }
 
 /// Percent-encodes a path segment (RFC 3986, section 2.1).

@@ -131,13 +131,7 @@ impl Pass<'_> {
 
     /// The cause while queues or topics are missing.
     pub(super) fn declaring(self, what: &str) -> RootCause {
-        let cause = self.cause(Reason::Progressing, format!("{what} are being declared"));
-        match &self.broker.hosting {
-            Hosting::Own(_) => cause,
-            Hosting::External { secret } => cause.with_fix(Fix::wait(format!(
-                    "if it takes long, allow the user in Secret '{secret}' to create and configure {what}"
-                )).with_field("spec.external.secretName")),
-        }
+        self.cause(Reason::Progressing, format!("{what} are being declared"))
     }
 
     /// The readiness of a broker that works. `declared` counts its queues or topics.
