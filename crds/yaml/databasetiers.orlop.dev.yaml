@@ -954,6 +954,12 @@ spec:
                     restore:
                       description: Name of the Restore.
                       type: string
+                    setAsideAt:
+                      description: >-
+                        Time at which a MongoDB has set it aside. A claim that was created later does
+                        not have it.
+                      format: date-time
+                      type: string
                     uid:
                       description: UID of the Restore, which names the directory on these volumes.
                       type: string
@@ -982,6 +988,128 @@ spec:
                     type: string
                 required:
                 - pod
+                type: object
+              protectionCause:
+                description: >-
+                  Why the condition `DataProtected` is false, with the fix as data. Absent while
+                  it is true.
+                properties:
+                  component:
+                    description: "Name of the component in its application. For an object outside an application: its name."
+                    type: string
+                  detail:
+                    description: Problem, for example `image 'web:2' cannot be pulled`.
+                    type: string
+                  fix:
+                    description: Action that solves the problem.
+                    type: string
+                  object:
+                    description: >-
+                      Kind and name of the failing object, for example
+                      `Deployment/shop-web-0a1b2c3d4e`.
+                    type: string
+                  reason:
+                    description: Machine-readable reason, the same as in the `Ready` condition.
+                    enum:
+                    - NameTaken
+                    - InvalidSpec
+                    - RuleBroken
+                    - ApplyFailed
+                    - QuotaExceeded
+                    - PodsForbidden
+                    - ImagePullFailed
+                    - ConfigMissing
+                    - CertificateInvalid
+                    - DataConflict
+                    - TooFewZones
+                    - ResizeBlocked
+                    - VolumeInUse
+                    - VolumePending
+                    - Unschedulable
+                    - DiskFull
+                    - MemoryFull
+                    - CredentialsRefused
+                    - OutOfMemory
+                    - ShardLost
+                    - Unreachable
+                    - CrashLooping
+                    - ProbeFailing
+                    - MigrationFailed
+                    - JobFailed
+                    - RestoreRefused
+                    - RestoreFailed
+                    - BackupFailed
+                    - BackupExpired
+                    - ArchiveFailing
+                    - QueueMissing
+                    - DependencyMissing
+                    - BindingMissing
+                    - HandlerFailing
+                    - ReleaseHeld
+                    - StatisticsMissing
+                    - MetricsMissing
+                    - CertificateExpiring
+                    - NotEnforced
+                    - DependencyNotReady
+                    - Degraded
+                    - Forming
+                    - AwaitingPromotion
+                    - Draining
+                    - Migrating
+                    - Restoring
+                    - Starting
+                    - Progressing
+                    - Available
+                    type: string
+                  remedy:
+                    description: The same action as data, for programs.
+                    properties:
+                      commands:
+                        description: |-
+                          Lines for a shell whose current namespace is that of the object. Each solves the problem alone, and
+                          the sentence says how to choose and what is lost.
+                        items:
+                          type: string
+                        type: array
+                      field:
+                        description: Field that the problem concerns, for example `spec.postgres.storage`.
+                        type: string
+                      object:
+                        description: |-
+                          Kind and name of the object that has the field, for example `DatabaseTier/shop-db`. A component is
+                          changed through its AppPlatform.
+                        type: string
+                      type:
+                        description: |-
+                          `Wait` for at most `within`, `Change` the `field`, run a `Command`, or do something `Outside` of Orlop,
+                          such as reading a log or adding a node.
+                        enum:
+                        - Wait
+                        - Change
+                        - Command
+                        - Outside
+                        type: string
+                      value:
+                        description: >-
+                          Value in the spec that the problem concerns, for example the name of a missing
+                          Secret.
+                        type: string
+                      within:
+                        description: |-
+                          Time after which waiting is no longer enough. It counts from the last change of the condition
+                          `Reconciling`.
+                        maxLength: 32
+                        pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                        type: string
+                    required:
+                    - type
+                    type: object
+                required:
+                - component
+                - detail
+                - fix
+                - object
+                - reason
                 type: object
               pruning:
                 description: Objects that are no longer needed and are being deleted.

@@ -1,5 +1,6 @@
 //! What a database records about the Restores that it executes.
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::civil::DateTime;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -67,6 +68,9 @@ pub struct OldData {
     /// UID of the Restore, which names the directory on these volumes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uid: Option<String>,
+    /// Time at which a MongoDB has set it aside. A claim that was created later does not have it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub set_aside_at: Option<Time>,
     /// Whether Jobs are deleting it from these volumes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub discarding: bool,

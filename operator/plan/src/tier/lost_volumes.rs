@@ -70,7 +70,12 @@ pub(super) fn report<S>(
 /// Time of the first claim, if all were created empty after `in_use_at`.
 fn replaced_at(claims: &[&PersistentVolumeClaim], in_use_at: Timestamp) -> Option<Timestamp> {
     let oldest = claims.iter().copied().filter_map(created).min();
-    oldest.filter(|oldest| *oldest > in_use_at && !claims.iter().copied().any(has_source))
+    oldest.filter(|_| claims.iter().all(|claim| was_empty_after(claim, in_use_at)))
+}
+
+/// Whether the claim was created without data after this time, and so has nothing from before it.
+pub(crate) fn was_empty_after(claim: &PersistentVolumeClaim, time: Timestamp) -> bool {
+    created(claim) > Some(time) && !has_source(claim)
 }
 
 fn created(claim: &PersistentVolumeClaim) -> Option<Timestamp> {

@@ -21,6 +21,7 @@ use orlop_crds::{
 };
 
 pub(crate) use credentials::{Credential, Credentials, binding};
+pub(crate) use lost_volumes::was_empty_after;
 pub(crate) use rendering::{Rendering, all_crash, choose, needs_image, older_default};
 pub(crate) use services::{headless, service};
 pub(crate) use stateful_set::{DataNodes, Mounted};

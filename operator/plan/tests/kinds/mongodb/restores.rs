@@ -114,7 +114,11 @@ impl Restores {
         for mut pod in std::mem::take(&mut simulation.observed.pods) {
             let name = pod.metadata.name.clone().unwrap();
             let claim = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": format!("data-{name}")}, "status": {"phase": "Bound"}});
-            if !simulation.claims.contains(&claim) && !name.contains("mongos") {
+            let exists = simulation
+                .claims
+                .iter()
+                .any(|other| other["metadata"]["name"] == claim["metadata"]["name"]);
+            if !exists && !name.contains("mongos") {
                 simulation.claims.push(claim);
             }
             let set = simulation
@@ -301,6 +305,23 @@ fn old_data_without_one_of_its_volumes_does_not_come_back() {
             .unwrap()
             .contains("data-hold-rs1-0")
     );
+    model.serves(true);
+}
+
+#[test]
+fn old_data_does_not_come_back_if_empty_volumes_have_replaced_those_of_one_shard() {
+    let mut model = Restores::of(Shards::with(2));
+    model.add("back", Some(2), &json!({}));
+    model.settle();
+    let simulation = &mut model.all.simulation;
+    let later = simulation.now + jiff::SignedDuration::from_secs(5);
+    let mut claims = simulation.claims.iter_mut();
+    let claim = claims.find(|claim| claim["metadata"]["name"] == "data-hold-rs1-0");
+    claim.unwrap()["metadata"]["creationTimestamp"] = json!(later);
+    model.add("undo", None, &json!({"from": {"oldData": "back"}}));
+    assert_eq!(model.settle(), "");
+    let failure = model.status().restore.unwrap().failure.unwrap();
+    assert!(failure.contains("data-hold-rs1-0"), "{failure}");
     model.serves(true);
 }
 

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use k8s_openapi::api::{batch::v1::Job, core::v1::PersistentVolumeClaim};
 use orlop_contract::mongodb::{DATA_DIR, VolumeTask};
-use orlop_crds::{Fix, Reason, RootCause};
+use orlop_crds::{Fix, Reason, RootCause, database_tier::OldData};
 use serde_json::json;
 
 use super::{NODES_MAX, ValidatedMongoDb, layout};
@@ -18,7 +18,7 @@ use crate::{
     names,
     program::job,
     protocols::mongodb::Part,
-    tier::Volumes,
+    tier::{Volumes, was_empty_after},
 };
 
 /// Tasks for some volumes, each with the name of its claim.
@@ -32,13 +32,51 @@ pub(super) struct Tasks<'a> {
 
 /// Names of the claims that a database with this number of shards can have.
 pub(super) fn claims(mongodb: &ValidatedMongoDb, shards: Option<u8>) -> Vec<String> {
-    let parts = layout::parts(shards)
+    claims_by_set(mongodb, shards).concat()
+}
+
+/// The same for each replica set, in the order of its members.
+fn claims_by_set(mongodb: &ValidatedMongoDb, shards: Option<u8>) -> Vec<Vec<String>> {
+    let claim = |part, index| {
+        Volumes::claim_of(&layout::pod_name(&mongodb.nodes.tier.name, part, index)).name
+    };
+    let sets = layout::parts(shards)
         .into_iter()
-        .filter(|it| *it != Part::Routers);
-    let pods = parts.flat_map(|part| {
-        (0..NODES_MAX).map(move |it| layout::pod_name(&mongodb.nodes.tier.name, part, it))
-    });
-    pods.map(|pod| Volumes::claim_of(&pod).name).collect()
+        .filter(|part| *part != Part::Routers);
+    sets.map(|part| (0..NODES_MAX).map(|index| claim(part, index)).collect())
+        .collect()
+}
+
+/// A claim without which the old data cannot come back: it is gone, or its replica set has no member left whose
+/// volume has that data.
+pub(super) fn lost_claim(
+    data: &OldData,
+    mongodb: &ValidatedMongoDb,
+    observed: &Observed,
+) -> Option<String> {
+    let gone = data
+        .volumes
+        .iter()
+        .find(|claim| !is_usable(claim, observed));
+    // Each shard has at least one of the volumes.
+    let shards = u8::try_from(data.volumes.len()).unwrap_or(u8::MAX);
+    let emptied = claims_by_set(mongodb, Some(shards))
+        .into_iter()
+        .find_map(|mut claims| {
+            claims.truncate(mongodb.nodes.wanted.into());
+            claims.retain(|claim| data.volumes.contains(claim));
+            let are_replaced = claims
+                .iter()
+                .all(|claim| is_replaced(claim, data, observed));
+            claims.pop().filter(|_| are_replaced)
+        });
+    gone.cloned().or(emptied)
+}
+
+/// Whether an empty claim has taken the name of one with the old data.
+pub(super) fn is_replaced(claim: &str, data: &OldData, observed: &Observed) -> bool {
+    let known = observed.claim(claim).zip(data.set_aside_at.as_ref());
+    known.is_some_and(|(claim, time)| was_empty_after(claim, time.0))
 }
 
 /// Whether a Job can mount the claim. So a user can give up a lost volume by deleting its claim.

@@ -9,7 +9,10 @@
 //! 4. `Starting`: all nodes restart at once, and admit clients. Shards that the spec has more or fewer than
 //!    the backup are then added or removed as usual.
 
-use k8s_openapi::api::{apps::v1::StatefulSet, batch::v1::Job, core::v1::Pod};
+use k8s_openapi::{
+    api::{apps::v1::StatefulSet, batch::v1::Job, core::v1::Pod},
+    apimachinery::pkg::apis::meta::v1::Time,
+};
 use orlop_contract::mongodb::{RestoreConfig, VolumeTask};
 use orlop_crds::{
     Reason, Restore, RootCause,
@@ -31,7 +34,7 @@ use crate::{
             server::Server,
         },
     },
-    kube::{labels, metadata, pod_status},
+    kube::{labels, metadata, pod_status, stable::whole_second},
     names,
     program::job,
     protocols::mongodb::Part,
@@ -160,6 +163,10 @@ pub(super) fn advance(pass: &Pass<'_>, stage: Stage<'_>, is_settled: bool) -> Pr
     let record = if let Stage::Restoring(record) = stage {
         Some(progress.step(pass, record, is_settled))
     } else {
+        progress.old_data.retain(|data| {
+            let mut claims = data.volumes.iter();
+            !claims.all(|claim| files::is_replaced(claim, data, pass.observed))
+        });
         progress.discard(pass);
         begin(pass, &progress.old_data).or_else(|| recorded.restore.clone())
     };
@@ -241,15 +248,13 @@ impl Progress {
             RestoreStep::Stopping if have_stopped => {
                 let mut volumes = pass.mongodb.claims_of_restore(observed).unwrap_or_default();
                 volumes.retain(|it| files::is_usable(it, observed));
-                let mut needed = pass
-                    .mongodb
-                    .brought_back(record)
-                    .into_iter()
-                    .flat_map(|it| &it.volumes);
-                if let Some(claim) = needed.find(|it| !volumes.contains(it)) {
+                let needed = pass.mongodb.brought_back(record);
+                if let Some(claim) =
+                    needed.and_then(|data| files::lost_claim(data, pass.mongodb, observed))
+                {
                     fail(
                         after_failure,
-                        &format!("the claim {claim} with a part of the old data no longer exists"),
+                        &format!("the claim {claim} with a part of the old data was deleted"),
                     );
                 } else {
                     (next.step, next.volumes) = (RestoreStep::Moving, volumes);
@@ -292,6 +297,7 @@ impl Progress {
                     restore: record.name.clone(),
                     volumes: record.volumes.clone(),
                     uid: Some(record.uid.clone()),
+                    set_aside_at: Some(Time(whole_second(pass.now))),
                     ..OldData::default()
                 }));
         }
