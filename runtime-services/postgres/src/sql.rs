@@ -10,18 +10,32 @@ use tokio_postgres::{Client, Config, NoTls};
 /// A server that runs answers at once.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Overrides what users can set for the server or for their database. The agent must not wait for a
+/// PostgreSQL's defaults of the parameters that users set for their own sessions, and that would break those of
+/// the agent, of Patroni and of pgBackRest. A backup is idle while it copies, for example, and a standby refuses
+/// each serializable transaction.
+pub(crate) const SESSION_DEFAULTS: [(&str, &str); 7] = [
+    ("default_transaction_isolation", "read committed"),
+    ("default_transaction_read_only", "off"),
+    ("idle_in_transaction_session_timeout", "0"),
+    ("idle_session_timeout", "0"),
+    ("lock_timeout", "0"),
+    ("statement_timeout", "0"),
+    ("transaction_timeout", "0"),
+];
+
+/// Further overrides of what users can set for the server or for their database. The agent must not wait for a
 /// standby, call a function of a user, or write a password into the log.
 const OPTIONS: &str = "-c search_path=pg_catalog -c synchronous_commit=local \
-    -c default_transaction_read_only=off -c standard_conforming_strings=on \
-    -c statement_timeout=5min -c idle_session_timeout=0 -c transaction_timeout=0 \
+    -c standard_conforming_strings=on -c statement_timeout=5min \
     -c log_statement=none -c log_min_duration_statement=-1 -c log_min_error_statement=panic";
 
 /// Connects as the superuser through the Unix socket.
 pub(crate) async fn local(database: &str) -> Result<Client> {
     let mut config = Config::new();
     config.host_path(SOCKET_DIR).user("postgres");
-    connect(config.dbname(database).options(OPTIONS)).await
+    let defaults =
+        SESSION_DEFAULTS.map(|(name, value)| format!("-c {name}={} ", value.replace(' ', "\\ ")));
+    connect(config.dbname(database).options(defaults.concat() + OPTIONS)).await
 }
 
 pub(crate) async fn connect(config: &mut Config) -> Result<Client> {

@@ -65,7 +65,11 @@ engines:
       postgres.locale: {usual: [C.UTF-8], wrong: [de-DE]}
       postgres.parameters:
         usual: [{work_mem: 8MB, max_connections: "80"}, null]
-        extreme: [{max_connections: "20"}, {max_connections: "500000"}, {max_wal_senders: "0"}]
+        extreme:
+        - {max_connections: "20"}
+        - {max_connections: "500000"}
+        - {max_wal_senders: "0"}
+        - {default_transaction_isolation: serializable, idle_session_timeout: 2s}
         wrong: [{work_mem: 64mb}, {huge_pages: "on"}, {wal_level: logic}]
       postgres.pooler.connections: {usual: [5], extreme: [1000]}
       postgres.standbys: {usual: [0, 1, 2], extreme: [4]}

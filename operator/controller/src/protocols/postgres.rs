@@ -44,8 +44,9 @@ const METRICS: [Metric; 10] = [
     counter("blocks_read", "Blocks read from files", "blks_read"),
 ];
 
-/// Clients own the database, and could define functions with the names of PostgreSQL's own.
-const OPTIONS: &str = "-c search_path=pg_catalog -c statement_timeout=3s";
+/// Clients own the database, and could define functions with the names of PostgreSQL's own. They may also
+/// choose a default isolation that a standby refuses.
+const OPTIONS: &str = r"-c search_path=pg_catalog -c statement_timeout=3s -c default_transaction_isolation=read\ committed";
 
 #[derive(Debug, Default)]
 pub(in crate::protocols) struct Databases {
