@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use kube::api::{DeleteParams, Preconditions};
 use orlop_contract::postgres::DATA_DIR;
 use orlop_crds::{
-    DatabaseTier, Restore, RestoreSpec,
+    CommonStatus as _, DatabaseTier, Restore, RestoreSpec,
     database_tier::{OldData, Postgres},
     restore::{RestoreOrigin, RestorePhase, RestoreTarget},
 };
@@ -189,9 +189,17 @@ fn success(restore: &Target<Restore>, database: &Database) -> String {
     let result = printable(result.unwrap_or("the data is restored"));
     let mut lines = vec![format!("{} has succeeded: {result}", restore.title())];
     let mut old_data = database.status.old_data.iter();
-    if let Some(data) = old_data.find(|data| data.restore == restore.name()) {
-        lines.push("the replaced data stays on the volume".to_owned());
-        lines.extend(choices(database, data).map(|it| format!("  {it}")));
+    match old_data.find(|data| data.restore == restore.name()) {
+        // The Job has only replaced the outdated copy of that standby.
+        Some(data) if removed_claim(database, data).is_some() => lines.push(format!(
+            "it ran on a removed standby, so the former primary sets the replaced data aside: `{}` lists it",
+            database.command("status")
+        )),
+        Some(data) => {
+            lines.push("the replaced data stays on the volume".to_owned());
+            lines.extend(choices(database, data).map(|choice| format!("  {choice}")));
+        }
+        None => (),
     }
     lines.join("\n") + "\n"
 }
@@ -201,7 +209,7 @@ pub(super) fn choices(database: &Database, data: &OldData) -> [String; 2] {
     let (command, name) = (database.command("restore"), &data.restore);
     let namespace = &database.report.namespace;
     let deletion = if let Some(claim) = removed_claim(database, data) {
-        format!("kubectl delete pvc -n {namespace} {claim}")
+        claim_deletion(database, data, &claim)
     } else if data.is_set_aside() {
         // It has no Restore that could be confirmed.
         let pod = DatabaseNames(database.name()).pod(data.node);
@@ -222,6 +230,23 @@ pub(super) fn removed_claim(database: &Database, data: &OldData) -> Option<Strin
     is_removed.then(|| DatabaseNames(database.name()).claim(data.node))
 }
 
+/// After an undo, a removed standby is the primary until it has handed over, and its claim has the only copy.
+fn claim_deletion(database: &Database, data: &OldData, claim: &str) -> String {
+    let pod = DatabaseNames(database.name()).pod(data.node);
+    let leads = database
+        .status
+        .primary
+        .as_ref()
+        .is_some_and(|primary| primary.pod == pod);
+    if leads || !database.status.is_ready() {
+        return format!("wait until the database is ready without {pod}");
+    }
+    format!(
+        "kubectl delete pvc -n {} {claim}",
+        database.report.namespace
+    )
+}
+
 async fn confirm(name: &str, named: &Named, cluster: &Cluster) -> Result<(), Failure> {
     let restore = Target::<Restore>::find(Some(name), cluster).await?;
     let (title, database) = (restore.title(), &restore.spec.database);
@@ -235,15 +260,18 @@ async fn confirm(name: &str, named: &Named, cluster: &Cluster) -> Result<(), Fai
     }
     let databases = cluster.labelled(DatabaseTier::KIND, "").await?;
     let mut databases = databases.iter().filter_map(DatabaseTier::target);
-    let claim = databases
+    let deletion = databases
         .find(|found| found.name() == database)
         .and_then(|found| {
             let mut old_data = found.status.old_data.iter();
-            removed_claim(&found, old_data.find(|data| data.restore == name)?)
+            let data = old_data.find(|data| data.restore == name)?;
+            Some(claim_deletion(&found, data, &removed_claim(&found, data)?))
         });
-    let effect = match claim {
-        Some(claim) => {
-            format!("its standby was removed, so delete the replaced data with the claim {claim}")
+    let effect = match deletion {
+        Some(deletion) => {
+            format!(
+                "its standby was removed, so delete the replaced data with its claim: {deletion}"
+            )
         }
         None => "the operator deletes the data that it has replaced".to_owned(),
     };

@@ -297,5 +297,13 @@ old data     from before Restore/older is on the volume of a removed standby
              to delete it:     kubectl delete pvc -n test data-shop-db-pg3-0
 "
         );
+
+        let mut led_by_it = database;
+        led_by_it.status.primary = serde_json::from_value(json!({"pod": "shop-db-pg3-0"})).unwrap();
+        let [_, deletion] = restore::choices(&led_by_it, &led_by_it.status.old_data[1]);
+        assert!(
+            deletion.ends_with("is ready without shop-db-pg3-0"),
+            "{deletion}"
+        );
     }
 }
