@@ -162,6 +162,9 @@ pub enum Purpose {
 pub struct Visited {
     /// Number of records that were returned, moved or deleted.
     pub count: u32,
+    /// Number of those that were too large to be requeued. They are now the newest records of their topic.
+    #[serde(default)]
+    pub too_large: u32,
     /// Only for [`Purpose::Peek`].
     pub records: Vec<Record>,
 }

@@ -10,9 +10,9 @@ use orlop_contract::worker::{BrokerError, BrokerErrorKind};
 use rdkafka::{
     ClientConfig, ClientContext,
     consumer::ConsumerContext,
-    error::{KafkaError, KafkaResult, RDKafkaErrorCode},
+    error::{KafkaError, RDKafkaErrorCode},
     message::{Header, Headers as _, OwnedHeaders, OwnedMessage},
-    producer::{FutureProducer, FutureRecord},
+    producer::FutureProducer,
 };
 
 /// Largest record that is published. Kafka's own limit is 1 MiB by default, and the topics of Orlop
@@ -80,9 +80,10 @@ impl Cluster {
         config
     }
 
-    /// A producer whose records count as stored when all replicas in sync have them.
-    pub(crate) fn producer(&self, name: &str, errors: LastError) -> KafkaResult<Producer> {
-        self.config(name)
+    /// Settings of a producer whose records count as stored when all replicas in sync have them.
+    pub(crate) fn producer(&self, name: &str) -> ClientConfig {
+        let mut config = self.config(name);
+        config
             .set("enable.idempotence", "true")
             .set("linger.ms", "1")
             .set("request.timeout.ms", "5000")
@@ -90,8 +91,8 @@ impl Cluster {
             .set("message.max.bytes", RECORD_BYTES_MAX)
             .set("topic.metadata.propagation.max.ms", "3000")
             // The partitioner of Java's client, so that a key has one partition for all producers.
-            .set("partitioner", "murmur2_random")
-            .create_with_context(errors)
+            .set("partitioner", "murmur2_random");
+        config
     }
 }
 
@@ -105,8 +106,12 @@ impl LastError {
     /// Why a call has failed.
     pub(crate) fn explain(&self, error: &KafkaError) -> BrokerError {
         let last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        // The library's own errors have negative numbers. Kafka's answer needs no other explanation.
+        let is_answer = error
+            .rdkafka_error_code()
+            .is_some_and(|code| code as i32 > 0);
         match &*last {
-            Some((at, cause)) if at.elapsed() < ERROR_VALID_FOR => cause.clone(),
+            Some((at, cause)) if !is_answer && at.elapsed() < ERROR_VALID_FOR => cause.clone(),
             _ => describe(error),
         }
     }
@@ -114,8 +119,10 @@ impl LastError {
 
 impl ClientContext for LastError {
     fn error(&self, error: KafkaError, reason: &str) {
-        // It follows the error of each node, and does not name the cause.
-        if error.rdkafka_error_code() == Some(RDKafkaErrorCode::AllBrokersDown) {
+        // The first follows the error of each node, and does not name the cause. The second is no failure.
+        if let Some(RDKafkaErrorCode::AllBrokersDown | RDKafkaErrorCode::PartitionEOF) =
+            error.rdkafka_error_code()
+        {
             return;
         }
         tracing::warn!(reason, "error of the connection to Kafka");
@@ -161,29 +168,4 @@ pub(crate) fn header<'a>(record: &'a OwnedMessage, name: &str) -> Option<&'a [u8
 pub(crate) fn headers(record: &OwnedMessage) -> impl Iterator<Item = Header<'_, &[u8]>> {
     let headers = rdkafka::Message::headers(record);
     headers.into_iter().flat_map(OwnedHeaders::iter)
-}
-
-/// Publishes a record again, with its key and its value. `added` replaces the headers that Orlop has
-/// added before.
-pub(crate) async fn publish_copy(
-    producer: &Producer,
-    record: &OwnedMessage,
-    topic: &str,
-    added: &[(&str, String)],
-) -> KafkaResult<()> {
-    use rdkafka::Message as _;
-    let kept = headers(record).filter(|it| !it.key.starts_with("x-orlop-"));
-    let added = added.iter().map(|(key, value)| Header {
-        key,
-        value: Some(value.as_bytes()),
-    });
-    let all = kept.chain(added);
-    let copy = FutureRecord {
-        key: record.key(),
-        payload: record.payload(),
-        headers: Some(all.fold(OwnedHeaders::new(), OwnedHeaders::insert)),
-        ..FutureRecord::to(topic)
-    };
-    let sent = producer.send(copy, Duration::ZERO).await;
-    sent.map(drop).map_err(|(error, _)| error)
 }

@@ -24,7 +24,11 @@ impl Broker for Topics {
     /// librdkafka opens its connections in the background, and opens them again after a failure.
     fn connect(&self) -> BoxFuture<'_, Result<Box<dyn Connection>, BrokerError>> {
         Box::pin(async {
-            match self.0.producer("orlop-api", LastError::default()) {
+            match self
+                .0
+                .producer("orlop-api")
+                .create_with_context(LastError::default())
+            {
                 Ok(producer) => Ok(Box::new(Producing(producer)) as Box<dyn Connection>),
                 Err(error) => Err(BrokerError::Connect(error.into())),
             }

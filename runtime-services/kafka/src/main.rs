@@ -5,6 +5,7 @@
 
 mod agent;
 mod client;
+mod copier;
 mod events;
 mod worker;
 

@@ -113,6 +113,7 @@ const BROKERS: Soak = Soak {
     tests: &[
         "alone::brokers::",
         "stories::external_broker::",
+        "stories::kafka::large_dead_letters_",
         "stories::kafka::twenty_releases_",
         "stories::own_consumers::",
     ],

@@ -65,7 +65,7 @@ async fn an_api_publishes_to_an_external_kafka_and_workers_scale_on_it() -> Resu
     in_namespace("external-kafka", async |namespace| {
         namespace.start(&json!({
             "apiVersion": "orlop.dev/v1alpha1", "kind": "BrokerTier", "metadata": {"name": "broker"},
-            "spec": {"kafka": {"storage": "512Mi"}},
+            "spec": {"kafka": {"storage": "512Mi", "topics": [{"name": "pay.in"}]}},
         })).await?;
         let mut secret = json!({
             "bootstrap-servers": key(namespace, "broker-binding", "bootstrap-servers").await?,
@@ -85,7 +85,7 @@ async fn an_api_publishes_to_an_external_kafka_and_workers_scale_on_it() -> Resu
         let restart = ["delete", "pods", "-n", namespace.name(), "-l", "app.kubernetes.io/name=api"];
         namespace.cluster.kubectl(&restart).await?;
         an_event_starts_a_worker(namespace, &app).await?;
-        a_refusal_is_named(namespace, &app, "kafka/topics", ["shop.orders_v1", "shop_orders_v1"]).await
+        a_refusal_is_named(namespace, &app, "kafka/topics", ["shop.orders_v1", "pay_in"]).await
     })
     .await
 }

@@ -55,6 +55,46 @@ async fn jobs_and_events_keep_their_order_through_scaling_retries_and_a_release(
     .await
 }
 
+#[tokio::test]
+#[ignore = "takes minutes: cargo xtask soak brokers"]
+async fn large_dead_letters_return_or_stay_and_hold_up_no_other() -> Result<()> {
+    in_namespace("kafka-large", async |namespace| {
+        let app = with(
+            fixture("ledger-kafka")?,
+            "/spec/workers/0/replicas",
+            json!(1),
+        )?;
+        namespace
+            .start(&with(app, "/spec/brokers/0/kafka/nodes", json!(1))?)
+            .await?;
+        let ledger = JobLedger::of(namespace).await?;
+        for sort in ["count=2", "large=compressed", "large=random", "count=2"] {
+            ledger
+                .post(&format!("/publish?queue=jobs&failures=3&{sort}"))
+                .await?;
+        }
+        has_dead_letters(namespace, 6).await?;
+        for expected in ["moved 5 of 6", "moved 0 of 1"] {
+            let requeue = ["queue", "requeue", "jobs", "-n", namespace.name()];
+            let refusal = namespace.cluster.orlop_succeeds(&requeue).await;
+            ensure!(
+                refusal
+                    .as_ref()
+                    .is_err_and(|error| format!("{error:#}").contains(expected)),
+                "{refusal:?}"
+            );
+        }
+        has_dead_letters(namespace, 1).await?;
+        eventually_intact(WAIT_MAX, "each other job is done once", async || {
+            let report = ledger.report().await?;
+            ensure!((report.missing, report.repeated) == (1, 0), "{report:?}");
+            Ok(())
+        })
+        .await
+    })
+    .await
+}
+
 /// The old workers stop at the same time, so some of them commit while their group changes.
 #[tokio::test]
 #[ignore = "takes several minutes: cargo xtask soak brokers"]
@@ -165,16 +205,7 @@ async fn a_dead_letter_is_counted_shown_and_requeued(
     let queue = async |arguments: &[&str]| namespace.orlop_queue(arguments).await;
     // The topic allows three attempts.
     ledger.post("/publish?queue=jobs&failures=3").await?;
-    eventually_intact(WAIT_MAX, "the status counts the dead letter", async || {
-        let status = namespace.api::<BrokerTier>().get("app-mq").await?.status;
-        let counts = json!(status.context("no status")?.dead_letters);
-        ensure!(
-            counts == json!([{"queue": "jobs", "messages": 1}]),
-            "{counts}"
-        );
-        Ok(())
-    })
-    .await?;
+    has_dead_letters(namespace, 1).await?;
     let shown = queue(&["peek", "jobs.dead"]).await?;
     let letter = &shown["items"][0];
     ensure!(
@@ -194,6 +225,19 @@ async fn a_dead_letter_is_counted_shown_and_requeued(
         });
         let counts: Value = topics.map(|it| json!([it["queue"], it["ready"]])).collect();
         ensure!(counts == json!([["jobs", 0], ["jobs.dead", 0]]), "{listed}");
+        Ok(())
+    })
+    .await
+}
+
+async fn has_dead_letters(namespace: &TestNamespace, count: u32) -> Result<()> {
+    eventually_intact(WAIT_MAX, "the status counts the dead letters", async || {
+        let status = namespace.api::<BrokerTier>().get("app-mq").await?.status;
+        let counts = json!(status.context("no status")?.dead_letters);
+        ensure!(
+            counts == json!([{"queue": "jobs", "messages": count}]),
+            "{counts}"
+        );
         Ok(())
     })
     .await

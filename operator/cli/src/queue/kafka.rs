@@ -1,6 +1,6 @@
 //! The topics of a Kafka, through the agent of its broker.
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, anyhow, bail};
 use http::{
     Request,
     header::{AUTHORIZATION, CONTENT_TYPE},
@@ -102,7 +102,7 @@ pub(super) async fn remove(
         return Err(Failure::Unfit(message.to_owned()));
     }
     let total = records(broker, topic, cluster).await?.min(limit);
-    let mut removed = 0;
+    let (mut removed, mut too_large) = (0, 0);
     while removed < total {
         let visit = Visit {
             topic: topic.to_owned(),
@@ -110,13 +110,19 @@ pub(super) async fn remove(
             limit: total - removed,
         };
         let visited = call::<Visited>(broker, Visit::PATH, &visit, cluster).await;
-        match visited
-            .with_context(|| format!("stopped after {removed} messages"))?
-            .count
-        {
-            0 => break,
-            count => removed += count,
+        let visited = visited.with_context(|| format!("stopped after {removed} messages"))?;
+        if visited.count == 0 {
+            break;
         }
+        removed += visited.count;
+        too_large += visited.too_large;
+    }
+    if too_large > 0 {
+        return Err(anyhow!(
+            "moved {} of {removed} messages; the others are too large for their topic, and stay in '{topic}': \
+             raise `max.message.bytes` of that topic, or purge them",
+            removed - too_large
+        ).into());
     }
     Ok(removed)
 }

@@ -13,7 +13,10 @@ use rdkafka::{
 };
 
 use super::{Agent, CHANGE_TIMEOUT, Extent, TIMEOUT, admin_options, list, offsets};
-use crate::client;
+use crate::{
+    client,
+    copier::{Copier, is_large, is_too_large},
+};
 
 /// Size of the values after which a call takes no further record.
 const BYTES_MAX: usize = 4 << 20;
@@ -43,27 +46,57 @@ impl Agent {
                 taken.push(record);
             }
         }
-        let mut records = Vec::new();
+        let (mut records, mut too_large) = (Vec::new(), 0);
         match &visit.purpose {
             Purpose::Peek { .. } => records.extend(taken.iter().map(show)),
             // An interruption between the two steps can repeat a record, but cannot lose one.
             Purpose::Requeue { to, groups } => {
-                let producer = self.cluster.producer("orlop-agent", self.errors.clone())?;
-                let copy = async |record| {
-                    let failed_in = client::header(record, GROUP_HEADER);
-                    let group = groups
-                        .iter()
-                        .find(|group| Some(group.as_bytes()) == failed_in);
-                    let header = group.map(|group| (GROUP_HEADER, group.clone()));
-                    client::publish_copy(&producer, record, to, header.as_slice()).await
-                };
-                self.runtime
-                    .block_on(publish_in_order(taken.iter().map(copy)))?;
+                too_large = self.runtime.block_on(self.requeue(&taken, to, groups))?;
                 self.delete(topic, &taken)?;
             }
             Purpose::Delete => self.delete(topic, &taken)?,
         }
-        Ok(Visited { count, records })
+        Ok(Visited {
+            count,
+            too_large,
+            records,
+        })
+    }
+
+    /// Publishes the records in their order. Returns the number of those that are too large for the topic `to`.
+    /// Kafka deletes only the oldest records, so each of them gets a copy behind the other dead letters.
+    async fn requeue(
+        &self,
+        records: &[OwnedMessage],
+        to: &str,
+        groups: &[String],
+    ) -> KafkaResult<u32> {
+        /// `try_join_all` starts only so many futures in their order.
+        const IN_ORDER_MAX: usize = 30;
+        let copier = Copier::new(&self.cluster, "orlop-agent", self.errors.clone())?;
+        let copy = async |record| {
+            let failed_in = client::header(record, GROUP_HEADER);
+            let group = groups
+                .iter()
+                .find(|group| Some(group.as_bytes()) == failed_in);
+            let header = group.map(|group| (GROUP_HEADER, group.clone()));
+            let sent = copier.publish(record, to, header.as_slice()).await;
+            if is_too_large(&sent) {
+                return copier.append(record).await.map(|()| 1);
+            }
+            sent.map(|()| 0)
+        };
+        let mut too_large = 0;
+        for batch in records
+            .split_inclusive(is_large)
+            .flat_map(|part| part.chunks(IN_ORDER_MAX))
+        {
+            too_large += try_join_all(batch.iter().map(&copy))
+                .await?
+                .iter()
+                .sum::<u32>();
+        }
+        Ok(too_large)
     }
 
     /// Deletes these records, which must be the oldest ones of their partitions.
@@ -107,20 +140,6 @@ impl Agent {
             None
         }))
     }
-}
-
-/// Sends the records in their order and waits for all of them. `try_join_all` starts only a few
-/// futures in their order.
-async fn publish_in_order(
-    records: impl Iterator<Item = impl Future<Output = KafkaResult<()>>>,
-) -> KafkaResult<()> {
-    const IN_ORDER_MAX: usize = 30;
-    let mut records = records.peekable();
-    while records.peek().is_some() {
-        let batch: Vec<_> = records.by_ref().take(IN_ORDER_MAX).collect();
-        try_join_all(batch).await?;
-    }
-    Ok(())
 }
 
 fn contains(record: &OwnedMessage, text: &str) -> bool {

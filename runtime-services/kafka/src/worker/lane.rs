@@ -22,7 +22,10 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
-use crate::client::{self, Producer, header};
+use crate::{
+    client::{self, header},
+    copier::Copier,
+};
 
 /// Size of the waiting records at which Kafka stops to deliver those of a partition. It continues at half
 /// of it, so that the lane has work while the next records are on their way.
@@ -35,7 +38,7 @@ pub(super) struct Shared {
     pub(super) jobs: Jobs,
     pub(super) group: String,
     /// For dead letters.
-    pub(super) producer: Producer,
+    pub(super) copier: Copier,
     /// Cancelled by SIGTERM.
     pub(super) stop: CancellationToken,
 }
@@ -165,7 +168,7 @@ impl Shared {
             headers.push((ID_HEADER, id));
         }
         let mut backoff = Backoff::default();
-        while let Err(error) = client::publish_copy(&self.producer, record, dead, &headers).await {
+        while let Err(error) = self.copier.publish(record, dead, &headers).await {
             tracing::error!(%error, "failed to publish a dead letter, trying again");
             let cause = client::describe(&error).message;
             self.jobs.stats().set_broker_error(Some(BrokerError {

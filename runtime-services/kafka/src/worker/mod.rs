@@ -30,6 +30,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::lane::{Lane, Shared};
 use crate::client::{self, Cluster, LastError};
+use crate::copier::Copier;
 
 /// Longest wait for a record. The positions and the pauses of the lanes are updated at this interval.
 const POLL: Duration = Duration::from_millis(20);
@@ -54,7 +55,7 @@ pub(crate) async fn consume(
     let shared = Arc::new(Shared {
         jobs,
         group: group.clone(),
-        producer: cluster.producer("orlop-worker", errors.clone())?,
+        copier: Copier::new(&cluster, "orlop-worker", errors.clone())?,
         stop,
     });
     let partitions = Partitions {

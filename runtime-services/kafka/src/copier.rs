@@ -1,0 +1,112 @@
+//! Publishes a record again: as a dead letter, or back to its topic.
+//!
+//! Kafka limits the size of a record as it was sent, but a consumer gets it without its compression. So a topic
+//! that allows 1 MiB can have a record of 5 MiB, and refuses its plain copy. Such a copy is sent again with
+//! gzip, which all clients can read. The others stay plain, because some hosted services allow no compression.
+
+use std::time::Duration;
+
+use rdkafka::{
+    ClientConfig, Message as _,
+    error::{KafkaResult, RDKafkaErrorCode},
+    message::{Header, OwnedHeaders, OwnedMessage},
+    producer::FutureRecord,
+};
+
+use crate::client::{Cluster, LastError, Producer, headers};
+
+/// Kafka refuses a whole batch that exceeds the limit of its topic. No usual limit is below this size, so only
+/// larger records are refused, and each of them is a batch of its own.
+const BATCH_BYTES_MAX: usize = 16 << 10;
+/// The most that the library allows. It applies its own limit before it compresses.
+const UNCOMPRESSED_BYTES_MAX: &str = "1000000000";
+
+pub(crate) struct Copier {
+    plain: Producer,
+    /// Settings of a second producer. It is rarely needed, and has its own threads and connections.
+    compressing: ClientConfig,
+}
+
+impl Copier {
+    pub(crate) fn new(cluster: &Cluster, name: &str, errors: LastError) -> KafkaResult<Self> {
+        let mut config = cluster.producer(name);
+        config.set("batch.size", BATCH_BYTES_MAX.to_string());
+        let plain = config.create_with_context(errors)?;
+        config
+            .set("compression.type", "gzip")
+            .set("compression.level", "9")
+            .set("message.max.bytes", UNCOMPRESSED_BYTES_MAX);
+        Ok(Self {
+            plain,
+            compressing: config,
+        })
+    }
+
+    /// Publishes the key, the value and the headers. `own` replaces the headers that Orlop has added before.
+    pub(crate) async fn publish(
+        &self,
+        record: &OwnedMessage,
+        topic: &str,
+        own: &[(&str, String)],
+    ) -> KafkaResult<()> {
+        let kept = headers(record).filter(|header| !header.key.starts_with("x-orlop-"));
+        let own = own.iter().map(|(key, value)| Header {
+            key,
+            value: Some(value.as_bytes()),
+        });
+        let all = kept
+            .chain(own)
+            .fold(OwnedHeaders::new(), OwnedHeaders::insert);
+        self.publish_with(record, topic, Some(all)).await
+    }
+
+    /// Adds an unchanged copy to the end of the record's own topic.
+    pub(crate) async fn append(&self, record: &OwnedMessage) -> KafkaResult<()> {
+        self.publish_with(record, record.topic(), record.headers().cloned())
+            .await
+    }
+
+    async fn publish_with(
+        &self,
+        record: &OwnedMessage,
+        topic: &str,
+        headers: Option<OwnedHeaders>,
+    ) -> KafkaResult<()> {
+        let sent = send(&self.plain, record, topic, headers.clone()).await;
+        if !is_too_large(&sent) {
+            return sent;
+        }
+        let compressing = self.compressing.create_with_context(LastError::default())?;
+        send(&compressing, record, topic, headers).await
+    }
+}
+
+/// Whether the copy of this record may need a second attempt, which later records must not overtake.
+pub(crate) fn is_large(record: &OwnedMessage) -> bool {
+    let parts = headers(record)
+        .map(|header| header.value)
+        .chain([record.key(), record.payload()]);
+    parts.flatten().map(<[u8]>::len).sum::<usize>() > BATCH_BYTES_MAX
+}
+
+pub(crate) fn is_too_large(sent: &KafkaResult<()>) -> bool {
+    sent.as_ref().is_err_and(|error| {
+        error.rdkafka_error_code() == Some(RDKafkaErrorCode::MessageSizeTooLarge)
+    })
+}
+
+async fn send(
+    producer: &Producer,
+    record: &OwnedMessage,
+    topic: &str,
+    headers: Option<OwnedHeaders>,
+) -> KafkaResult<()> {
+    let copy = FutureRecord {
+        key: record.key(),
+        payload: record.payload(),
+        headers,
+        ..FutureRecord::to(topic)
+    };
+    let sent = producer.send(copy, Duration::ZERO).await;
+    sent.map(drop).map_err(|(error, _)| error)
+}
