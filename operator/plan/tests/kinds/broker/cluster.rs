@@ -406,23 +406,28 @@ fn no_node_may_be_evicted_while_another_one_copies_messages() {
 }
 
 #[test]
-fn a_node_with_the_only_copy_of_a_classic_queue_is_not_removed() {
-    let mut world = World::new(0, 0);
-    world.resize(3).settle();
-    world.cluster.placements.push(Placement {
-        vhost: "orlop".to_owned(),
-        queue: "legacy".to_owned(),
-        is_quorum: false,
-        nodes: [host("hold-mq2")].into(),
-    });
-    world.observe();
-    world.resize(1).step();
-    let (reason, message) = world.simulation.ready();
-    assert_eq!(reason, Reason::ResizeBlocked);
-    assert!(message.contains("'legacy' is no quorum queue"), "{message}");
-    world.cluster.placements.pop();
-    world.settle();
-    world.assert_size(1);
+fn a_classic_queue_or_a_stream_is_named_and_keeps_its_node_from_being_removed() {
+    for nodes in [&["hold-mq2"][..], &["hold", "hold-mq1", "hold-mq2"]] {
+        let mut world = World::new(0, 0);
+        world.resize(3).settle();
+        world.cluster.placements.push(Placement {
+            vhost: "orlop".to_owned(),
+            queue: "legacy".to_owned(),
+            is_quorum: false,
+            nodes: nodes.iter().map(|node| host(node)).collect(),
+        });
+        world.observe();
+        world.step();
+        let (_, message) = world.simulation.ready();
+        assert!(message.contains("loss of a node: 'legacy'"), "{message}");
+        world.resize(1).step();
+        let (reason, message) = world.simulation.ready();
+        assert_eq!(reason, Reason::ResizeBlocked);
+        assert!(message.contains("'legacy' is no quorum queue"), "{message}");
+        world.cluster.placements.pop();
+        world.settle();
+        world.assert_size(1);
+    }
 }
 
 #[test]

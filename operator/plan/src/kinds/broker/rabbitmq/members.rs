@@ -94,7 +94,7 @@ impl Members {
         self.count == 1 || reading.cluster.as_ref().is_some_and(has_all)
     }
 
-    /// Whether each queue survives the stop of any one node.
+    /// Whether each quorum queue survives the stop of any one node.
     pub(super) fn are_complete(self, nodes: &Nodes, reading: &BrokerReading) -> bool {
         let mut placements = reading.cluster.iter().flat_map(|it| &it.placements);
         !self.is_removing
@@ -190,10 +190,11 @@ impl Members {
                 .iter()
                 .filter(|it| it.nodes.contains(&host))
         };
-        if let Some(only) = on_node().find(|it| !it.is_quorum && it.nodes.len() == 1) {
+        // A classic queue would be lost. A stream would still count that node, and could lose its majority.
+        if let Some(fixed) = on_node().find(|placement| !placement.is_quorum) {
             let cause = format!(
-                "queue '{}' is no quorum queue, and exists only on the node that would be removed",
-                only.queue
+                "queue '{}' is no quorum queue, so Orlop cannot move it off the node that would be removed",
+                fixed.queue
             );
             return Step::Blocked(
                 cause,

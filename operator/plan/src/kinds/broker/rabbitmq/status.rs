@@ -58,8 +58,19 @@ pub(super) fn of_answer(
         Some(_) => "no longer declared, and kept",
         None => "declared earlier or by another application, and kept",
     };
+    let placements = reading
+        .cluster
+        .iter()
+        .flat_map(|cluster| &cluster.placements);
+    let of_other_types = placements.filter(|placement| !placement.is_quorum);
     let declared = format!(
-        "queues declared: {declared}{}{}{}",
+        "queues declared: {declared}{}{}{}{}",
+        remark(
+            "classic queues or streams, which may not survive the loss of a node",
+            &of_other_types
+                .map(|placement| placement.queue.clone())
+                .collect()
+        ),
         remark(undeclared, &difference.undeclared),
         remark(
             "still with the delays or the `keep` of an earlier or another manifest",
