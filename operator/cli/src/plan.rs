@@ -6,7 +6,7 @@
 //! 4. `changes` compares both results.
 
 mod broker;
-mod cache_nodes;
+mod cache;
 mod changes;
 mod database;
 mod document;

@@ -11,7 +11,7 @@ use orlop_plan::{Kind, Object, ObjectName, labels, owners, revision_fields};
 use serde_json::{Map, Value, json};
 
 use super::{
-    broker,
+    broker, cache,
     database::{self, NodeChanges},
     document::{Change, Check, Component, Data, Gate, ObjectWrites, Operation, Release, Replicas},
     environment, fields,
@@ -451,6 +451,7 @@ impl Comparison<'_> {
             self.observed,
             &self.forecasts.with.namespace,
         ));
+        warnings.extend(cache::less_memory(self.before.object(), object));
         let cause = object.status().and_then(CommonStatus::cause);
         let cause = cause.filter(|cause| CERTAIN.contains(&cause.reason));
         warnings.extend(cause.map(ToString::to_string));

@@ -20,7 +20,7 @@ use orlop_plan::{
 };
 
 use super::{
-    broker, cache_nodes, database,
+    broker, cache, database,
     document::Operation,
     namespace::{self, Namespace},
 };
@@ -301,8 +301,8 @@ impl Forecast {
         let checks = reconciler.needs(&observed).sources.checks;
         observed.snapshots.checks = checks.map(|checks| passed(checks, now));
         if let Some(Object::CacheTier(cache)) = objects.get(name) {
-            observed.snapshots.valkey = cache_nodes::expected(cache).map(|it| answered(it, now));
-            let expected = cache_nodes::expected_without_shards(cache);
+            observed.snapshots.valkey = cache::expected(cache).map(|it| answered(it, now));
+            let expected = cache::expected_without_shards(cache);
             observed.snapshots.replicated = expected.map(|it| answered(it, now));
         }
         if let Some(Object::DatabaseTier(it)) = objects.get(name)

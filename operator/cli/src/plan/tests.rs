@@ -219,6 +219,15 @@ fn other_replicas_scale_without_a_release() {
 }
 
 #[test]
+fn less_memory_for_a_cache_is_warned_of() {
+    let cache = alone("CacheTier", &json!({"valkey": {"memory": "128Mi"}}));
+    for (memory, warnings) in [("64Mi", 1), ("256Mi", 0)] {
+        let document = edited(&cache, |spec| spec["valkey"]["memory"] = memory.into());
+        assert_eq!(component(&document, "alone").warnings.len(), warnings);
+    }
+}
+
+#[test]
 fn other_pod_templates_restart_the_edge_and_all_nodes_of_a_cache() {
     let document = edited(&application(), |spec| {
         spec["apis"][0]["routes"][0]["path"] = "/desk".into();

@@ -83,7 +83,7 @@ fn note_ends<View>(mut all: Nodes<View>) -> Nodes<View> {
 
 async fn ask_node(mut connection: MultiplexedConnection) -> RedisResult<State<NodeView>> {
     let mut info = cmd("INFO");
-    info.arg(&["server", "persistence", "replication", "keyspace"]);
+    info.arg(&["server", "memory", "persistence", "replication", "keyspace"]);
     let info: String = info.query_async(&mut connection).await?;
     Ok(NodeView::parse(&info)
         .transpose()

@@ -409,6 +409,7 @@ impl SimulatedCluster {
             members,
             serves: volume.serves(),
             writes_fail: false,
+            is_full: false,
             stray_keys: if me.slots.is_empty() && me.primary.is_none() {
                 volume.data.iter().sum()
             } else {

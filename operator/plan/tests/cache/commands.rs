@@ -24,6 +24,12 @@ impl SimulatedCluster {
         self.log(format!("action: {action}"));
         match &action.command {
             Command::SetConfigEpoch(epoch) => self.set_epoch(at, *epoch),
+            Command::BumpEpoch => {
+                let volume = &mut self.nodes[at].volume;
+                volume.current_epoch += 1;
+                volume.me_mut().epoch = volume.current_epoch;
+                Ok(())
+            }
             Command::Meet(peer) => {
                 let address = last_number(&peer.address.to_string());
                 let now = self.now;

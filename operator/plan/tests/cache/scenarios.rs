@@ -98,8 +98,22 @@ fn a_shard_without_any_volume_starts_empty_only_when_the_user_accepts_that_loss(
         };
         assert_eq!(shard, shards[0]);
         simulation.check_quiet(60_000).unwrap();
-        simulation.cluster.shape.promotion = Some(promotion);
+        let nodes = simulation.cluster.own();
+        let known = nodes.flat_map(|node| node.volume.table.values());
+        let highest = known
+            .filter(|member| !member.slots.is_empty())
+            .map(|member| member.epoch)
+            .max();
+        simulation.cluster.shape.promotion = Some(promotion.clone());
         simulation.until_ready(300_000).unwrap();
+        let owner = simulation
+            .cluster
+            .own()
+            .find(|node| node.name == promotion.pod);
+        assert!(
+            Some(owner.unwrap().volume.me().epoch) > highest,
+            "{shards:?}"
+        );
     }
 }
 

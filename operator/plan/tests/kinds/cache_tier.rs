@@ -272,16 +272,24 @@ fn passwords_are_only_in_secrets() {
 }
 
 #[test]
-fn writes_that_fail_on_a_full_volume_are_reported() {
-    let mut simulation = Simulation::complete();
-    let mut reading = complete();
-    let State::Up(view) = &mut reading.nodes.get_mut("cache-0-0-0").unwrap().state else {
-        panic!("the node answers");
-    };
-    view.writes_fail = true;
-    simulation.answers(reading);
-    simulation.pass();
-    assert_eq!(simulation.ready().0, Reason::DiskFull);
+fn the_default_user_may_replay_every_write_but_cannot_log_in() {
+    let users = Simulation::complete().secret("cache-access", "users.acl");
+    assert_eq!(users.lines().next(), Some("user default off ~* &* +@all"));
+}
+
+#[test]
+fn writes_that_fail_on_a_full_volume_or_for_lack_of_memory_are_reported() {
+    for (has_full_volume, reason) in [(true, Reason::DiskFull), (false, Reason::MemoryFull)] {
+        let mut simulation = Simulation::complete();
+        let mut reading = complete();
+        let State::Up(view) = &mut reading.nodes.get_mut("cache-0-0-0").unwrap().state else {
+            panic!("the node answers");
+        };
+        (view.writes_fail, view.is_full) = (has_full_volume, !has_full_volume);
+        simulation.answers(reading);
+        simulation.pass();
+        assert_eq!(simulation.ready().0, reason);
+    }
 }
 
 #[test]

@@ -57,12 +57,21 @@ const REPLICA_MOVES: &str = "~* -@all +@write -flushall -flushdb +select +multi 
     -cluster|addslots -cluster|addslotsrange -cluster|setslot -cluster|failover -cluster|forget \
     -cluster|meet -cluster|replicate -cluster|set-config-epoch";
 
+/// Permission of the operator for a shard that starts empty.
+const NEW_EPOCH: &str = " +cluster|bumpepoch";
+
 const OF_CLIENTS: &str = "~* &* +@all -@admin -@dangerous";
 /// Permissions of clients beside those that are neither `@admin` nor `@dangerous`. Libraries for caches,
 /// sessions and job queues use them. `CONFIG GET` shows the replicas' password, which gives access to
 /// no other data than the clients have.
 const CLIENT_COMMANDS: &str = " +keys +flushdb +flushall +swapdb +sort +sort_ro +restore +role +lastsave \
     +config|get +client|list";
+
+/// The first line of each file with users. Nobody can log in as this one.
+const DEFAULT_USER: &str = "user default off";
+/// Older versions of Valkey, such as 9.0.3, replay the append-only file as the default user. Without these
+/// permissions they silently leave out the writes of each transaction and script.
+const REPLAY: &str = "~* &* +@all";
 
 /// Passwords of all users.
 pub(super) struct Passwords<'a> {
@@ -175,8 +184,26 @@ maxmemory-policy {policy}
 /// Content of `users.acl`. Each user has the least permissions: the operator has no command that reads
 /// keys, and clients cannot change the nodes.
 pub(super) fn users(cache: &ValidatedCache, passwords: &Passwords<'_>) -> String {
+    format!(
+        "{DEFAULT_USER} {REPLAY}\n{}",
+        named_users(cache, passwords, [NEW_EPOCH, CLIENT_COMMANDS])
+    )
+}
+
+/// The part of the users whose change restarts the nodes. A cache may be older than [`REPLAY`], one with shards
+/// also than [`NEW_EPOCH`] and [`CLIENT_COMMANDS`], and an upgrade restarts nothing. Its nodes get them at their
+/// next start.
+pub(super) fn users_at_start(cache: &ValidatedCache, passwords: &Passwords<'_>) -> String {
+    format!(
+        "{DEFAULT_USER}\n{}",
+        named_users(cache, passwords, ["", ""])
+    )
+}
+
+/// `further`: permissions of the operator and of the clients in a cache with shards.
+fn named_users(cache: &ValidatedCache, passwords: &Passwords<'_>, further: [&str; 2]) -> String {
     if !cache.is_replicated() {
-        return users_of_cluster(passwords, cache.rendering, CLIENT_COMMANDS);
+        return users_of_cluster(passwords, cache.rendering, further);
     }
     let of_operator = "-@all +ping +info +replicaof +failover +config|set";
     // https://valkey.io/topics/acl/#acl-rules-for-sentinel-and-replicas
@@ -198,17 +225,11 @@ pub(super) fn users(cache: &ValidatedCache, passwords: &Passwords<'_>) -> String
     ])
 }
 
-/// The part of the users whose change restarts the nodes. A cache with shards may be older than
-/// [`CLIENT_COMMANDS`], and an upgrade restarts nothing. Its nodes get them at their next start.
-pub(super) fn users_at_start(cache: &ValidatedCache, passwords: &Passwords<'_>) -> String {
-    if cache.is_replicated() {
-        users(cache, passwords)
-    } else {
-        users_of_cluster(passwords, cache.rendering, "")
-    }
-}
-
-fn users_of_cluster(passwords: &Passwords<'_>, rendering: Rendering, further: &str) -> String {
+fn users_of_cluster(
+    passwords: &Passwords<'_>,
+    rendering: Rendering,
+    [for_operator, for_clients]: [&str; 2],
+) -> String {
     let operator = [
         "ping",
         "info",
@@ -241,12 +262,16 @@ fn users_of_cluster(passwords: &Passwords<'_>, rendering: Rendering, further: &s
     let with =
         |permissions: &str, commands: &[&str]| format!("{permissions} +{}", commands.join(" +"));
     acl(&[
-        (ADMIN_USER, passwords.admin, &with(of_operator, &operator)),
+        (
+            ADMIN_USER,
+            passwords.admin,
+            &(with(of_operator, &operator) + for_operator),
+        ),
         (REPLICA_USER, passwords.replica, &with(of_replica, &replica)),
         (
             APP_USER,
             passwords.app,
-            &(with(OF_CLIENTS, &applications) + further),
+            &(with(OF_CLIENTS, &applications) + for_clients),
         ),
     ])
 }
@@ -268,21 +293,20 @@ sentinel sentinel-pass {password}
 /// The proxy asks the Sentinels for the primary with the clients' user.
 pub(super) fn sentinel_users(passwords: &Passwords<'_>) -> String {
     let of_peers = "allchannels -@all +ping +publish +client|setname +sentinel";
-    acl(&[
+    let named = acl(&[
         (ADMIN_USER, passwords.admin, "-@all +ping +info +sentinel"),
         (SENTINEL_USER, &passwords.sentinel(), of_peers),
         (APP_USER, passwords.app, "-@all +sentinel|masters"),
-    ])
+    ]);
+    format!("{DEFAULT_USER}\n{named}")
 }
 
-/// A file with these users: name, password and permissions.
+/// The lines for these users: name, password and permissions.
 fn acl(users: &[(&str, &str, &str)]) -> String {
     let lines = users.iter().map(|(name, password, permissions)| {
         format!("user {name} on #{} {permissions}\n", hash(password))
     });
-    std::iter::once("user default off\n".to_owned())
-        .chain(lines)
-        .collect()
+    lines.collect()
 }
 
 fn hash(password: &str) -> String {

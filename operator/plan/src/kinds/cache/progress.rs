@@ -37,6 +37,7 @@ pub(super) struct NodeState {
     pub(super) slots: Option<i32>,
     pub(super) epoch: Option<i64>,
     pub(super) ready: bool,
+    pub(super) is_full: bool,
 }
 
 impl Progress {
@@ -131,9 +132,11 @@ fn state_in_cluster(view: &NodeView) -> NodeState {
         view.replication,
         view.myself().filter(|it| !it.slots.is_empty()),
     ) {
-        (Replication::Primary, Some(myself)) => {
-            primary(i32::try_from(myself.slots.len()).ok(), myself.epoch)
-        }
+        (Replication::Primary, Some(myself)) => primary(
+            i32::try_from(myself.slots.len()).ok(),
+            myself.epoch,
+            view.is_full,
+        ),
         (Replication::Primary, None) => NodeState::default(),
         (Replication::Replica { link_up, .. }, _) => replica(link_up),
     }
@@ -141,19 +144,20 @@ fn state_in_cluster(view: &NodeView) -> NodeState {
 
 fn state_without_shards(view: &replicated::NodeView) -> NodeState {
     match view.role {
-        replicated::Role::Primary => primary(None, view.epoch),
+        replicated::Role::Primary => primary(None, view.epoch, view.is_full),
         replicated::Role::Connected { .. } => replica(view.is_eligible),
         replicated::Role::Disconnected { .. } => replica(false),
     }
 }
 
-fn primary(slots: Option<i32>, epoch: u64) -> NodeState {
+fn primary(slots: Option<i32>, epoch: u64, is_full: bool) -> NodeState {
     NodeState {
         role: Some(CacheRole::Primary),
         zone: None,
         slots,
         epoch: i64::try_from(epoch).ok(),
         ready: true,
+        is_full,
     }
 }
 

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use orlop_contract::cache::Conflict;
 use orlop_crds::{
-    BindingReference, CacheTierStatus, CommonStatus as _, ConditionType, Reason,
+    BindingReference, CacheTierStatus, CommonStatus as _, ConditionType, Fix, Reason, RootCause,
     cache_tier::{CacheFormation, CacheNode, EffectiveCache, FormationPhase},
 };
 
@@ -205,8 +205,19 @@ impl View<'_> {
             .map(|problem| cache.tier.blamed(problem))
             .or_else(|| proxy::cause(cache.proxy.as_ref()?, observed, now))
             .or_else(|| sentinels::cause(cache, observed, now))
-            .or(pending)?;
+            .or(pending)
+            .or_else(|| self.lack_of_memory())?;
         Some(cause.into())
+    }
+
+    /// It is no state of the machines, because it must not hold up the restarts that bring more memory.
+    fn lack_of_memory(&self) -> Option<RootCause> {
+        self.progress?.nodes.values().find(|node| node.is_full)?;
+        let detail =
+            "the keys fill the memory of a primary, which can evict none and so refuses new ones";
+        let fix = "raise `memory`, delete keys, or set an `evictionPolicy` that may remove them";
+        let cause = self.cache.tier.cause(Reason::MemoryFull, detail);
+        Some(cause.with_fix(Fix::change("memory", fix)))
     }
 
     fn available(&self, recorded: Option<&CacheTierStatus>) -> Readiness {
@@ -255,6 +266,7 @@ impl View<'_> {
                 slots,
                 epoch,
                 ready,
+                is_full: _,
             } = read.cloned().unwrap_or_default();
             CacheNode {
                 shard: i32::from(shard),

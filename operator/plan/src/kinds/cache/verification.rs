@@ -121,8 +121,11 @@ fn start_empty(cluster: &ClusterView<'_>, shard: u16) -> Result<(), Pending> {
     if cluster.known_slots().others() != slots {
         return Err(CacheCause::Converging.into());
     }
+    // The volume of a removed node still knows the old owner. If that had the higher epoch, it would get the
+    // slots back when the volume is used again, and the new owner would delete its keys.
+    let commands = [Command::BumpEpoch, Command::AddSlots(slots)];
     act(
-        vec![command(leader, Command::AddSlots(slots))],
+        commands.map(|next| command(leader, next)).into(),
         CacheCause::AssigningSlots,
     )
 }

@@ -11,7 +11,7 @@ use super::SENTINELS;
 use crate::{
     kube::stable::fingerprint,
     protocols::valkey::{
-        reading::{Node, ParseError, State, field, is_outdated, keys, number},
+        reading::{Node, ParseError, State, field, is_full, is_outdated, keys, number},
         shape::Shape,
     },
 };
@@ -24,6 +24,7 @@ pub struct Reading {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "the states are independent")]
 pub struct NodeView {
     /// Changes with each start of the process.
     pub run_id: String,
@@ -35,6 +36,8 @@ pub struct NodeView {
     /// Whether it is in the middle of a `FAILOVER`, and holds back writes.
     pub is_handing_over: bool,
     pub writes_fail: bool,
+    /// Whether it refuses new keys for lack of memory.
+    pub is_full: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -116,6 +119,7 @@ impl Reading {
                 is_eligible: true,
                 is_handing_over: false,
                 writes_fail: false,
+                is_full: false,
             };
             server(pod, index, view)
         };
@@ -170,6 +174,7 @@ impl NodeView {
             is_eligible: field(info, "slave_priority") != Some("0"),
             is_handing_over: text("master_failover_state")? != "no-failover",
             writes_fail: field(info, "aof_last_write_status") == Some("err"),
+            is_full: is_full(info),
         }))
     }
 }

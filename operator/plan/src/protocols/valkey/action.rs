@@ -28,6 +28,8 @@ pub struct NodeRef {
 pub enum Command {
     /// `CLUSTER SET-CONFIG-EPOCH`. Gives each new node another epoch before it joins the others.
     SetConfigEpoch(u64),
+    /// `CLUSTER BUMPEPOCH`. Gives a node the highest epoch, so that its claim of a slot beats all earlier ones.
+    BumpEpoch,
     /// `CLUSTER MEET`. Gives the node the address of another one.
     Meet(NodeRef),
     /// `CLUSTER ADDSLOTSRANGE`. Assigns slots that have no owner.
@@ -70,6 +72,7 @@ impl Command {
     pub fn words(&self, port: u16) -> Option<Vec<String>> {
         let words: Vec<String> = match self {
             Self::SetConfigEpoch(epoch) => vec!["SET-CONFIG-EPOCH".into(), epoch.to_string()],
+            Self::BumpEpoch => vec!["BUMPEPOCH".into()],
             Self::Meet(peer) => {
                 vec!["MEET".into(), peer.address.to_string(), port.to_string()]
             }
@@ -110,6 +113,7 @@ impl fmt::Display for Action {
         let node = &self.node.name;
         match &self.command {
             Command::SetConfigEpoch(epoch) => write!(f, "set epoch {epoch} on {node}"),
+            Command::BumpEpoch => write!(f, "give {node} the highest epoch"),
             Command::Meet(peer) => write!(f, "connect {node} to {}", peer.name),
             Command::AddSlots(slots) => {
                 let ranges: Vec<_> = slots.ranges().map(|range| range.to_string()).collect();
@@ -150,6 +154,7 @@ mod tests {
         };
         let all = [
             Command::SetConfigEpoch(1),
+            Command::BumpEpoch,
             Command::Meet(peer.clone()),
             Command::AddSlots([SlotRange::of_shard(0, 3)].into_iter().collect()),
             Command::Replicate(id.clone()),
@@ -169,6 +174,7 @@ mod tests {
             // A new command must be added to the list above.
             match command {
                 Command::SetConfigEpoch(_)
+                | Command::BumpEpoch
                 | Command::Meet(_)
                 | Command::AddSlots(_)
                 | Command::Replicate(_)

@@ -64,6 +64,8 @@ pub struct NodeView {
     pub stray_keys: u64,
     /// Whether the node failed to write to its volume: `aof_last_write_status:err`.
     pub writes_fail: bool,
+    /// Whether it refuses new keys for lack of memory.
+    pub is_full: bool,
     pub replication: Replication,
     pub moves: Moves,
     /// Share of `maxmemory` that the data of a primary fills, in steps of 2 %. `None` for a node
@@ -238,6 +240,7 @@ impl NodeView {
             serves: state == "ok",
             stray_keys,
             writes_fail: field(info, "aof_last_write_status") == Some("err"),
+            is_full: is_full(info),
             replication,
         })
     }
@@ -287,6 +290,19 @@ fn fill_percent(info: &str) -> Option<u32> {
         .saturating_mul(50)
         .checked_div(number(info, "maxmemory")?)?;
     u32::try_from(steps.saturating_mul(2)).ok()
+}
+
+/// Whether a primary has reached `maxmemory`, and has no key that it may evict.
+pub(crate) fn is_full(info: &str) -> bool {
+    /// The buffers of clients count too, so a full node is now above and now below its limit.
+    const FULL_PERCENT: u64 = 98;
+    let policy = field(info, "maxmemory_policy").unwrap_or_default();
+    let (_, expiring) = keys(info);
+    let can_evict = policy.starts_with("allkeys") || policy.starts_with("volatile") && expiring > 0;
+    let bytes = |name| number::<u64>(info, name).unwrap_or_default();
+    let used = bytes("used_memory").saturating_sub(bytes("mem_not_counted_for_evict"));
+    let percent = used.saturating_mul(100).checked_div(bytes("maxmemory"));
+    field(info, "role") == Some("master") && !can_evict && percent >= Some(FULL_PERCENT)
 }
 
 /// Number of keys in all databases, and that of the keys with an expiry.
@@ -438,6 +454,23 @@ a24df5ef0d3a2e7f1b5f5b6dbd0bc7ba4d5d0a3c 2001:db8::7:6379@16379 handshake - 0 0 
         assert_eq!(fill("volatile-lru", 0), Some(76));
         assert_eq!(fill("volatile-lru", 995), None);
         assert_eq!(fill("allkeys-lru", 0), None);
+    }
+
+    #[test]
+    fn a_primary_is_full_only_while_it_can_evict_no_key() {
+        for (policy, expiring, used, expected) in [
+            ("noeviction", 9, 1090, true),
+            ("noeviction", 9, 1050, false),
+            ("volatile-lru", 0, 2000, true),
+            ("volatile-lru", 1, 1100, false),
+            ("allkeys-lru", 0, 1100, false),
+        ] {
+            let info = format!(
+                "role:master\r\nused_memory:{used}\r\nmem_not_counted_for_evict:100\r\nmaxmemory:1000\r\n\
+                 maxmemory_policy:{policy}\r\ndb0:keys=9,expires={expiring},avg_ttl=0\r\n"
+            );
+            assert_eq!(is_full(&info), expected, "{info}");
+        }
     }
 
     #[test]

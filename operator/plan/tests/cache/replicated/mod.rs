@@ -262,7 +262,8 @@ fn the_user_chooses_among_different_volumes_whose_last_primary_is_unknown() {
     let Some(CacheCause::CopiesDiffer(copies)) = run.cause.clone() else {
         panic!("{:?}", run.cause);
     };
-    run.world.shape.promotion = Some(copies[0].0.clone());
+    assert_eq!((copies[0].1, copies[1].1), (2, 1));
+    run.world.shape.promotion = Some(copies[1].0.clone());
     run.until_complete();
     assert_eq!((run.primary(), run.lost(&[3])), (0, 0));
 }

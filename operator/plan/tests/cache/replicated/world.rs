@@ -351,6 +351,7 @@ impl World {
             is_eligible: process.is_eligible,
             is_handing_over: false,
             writes_fail: false,
+            is_full: false,
         }
     }
 

@@ -222,6 +222,7 @@ fn view(api: &ApiServer, me: &CacheNode, nodes: &[(&ValkeyNode, Option<CacheNode
         serves: owned == u32::from(SLOTS),
         stray_keys: 0,
         writes_fail: false,
+        is_full: false,
         moves: cache::moves::Moves::default(),
         fill_percent: None,
         replication: match &me.primary {

@@ -51,7 +51,9 @@ pub(super) fn recover(group: &Group<'_>) -> Pending {
 /// how old the data on a volume is. A replica that was away may well have the most keys. So if the
 /// copies differ, the user chooses the one that replaces the others. `None` if they do not.
 fn choose_among_copies(group: &Group<'_>) -> Option<Pending> {
-    let copies: Vec<_> = group.nodes.iter().filter(|node| keys(node) > 0).collect();
+    let mut copies: Vec<_> = group.nodes.iter().filter(|node| keys(node) > 0).collect();
+    // Most caches grow, so a user who takes the first command should get the fullest copy.
+    copies.sort_by_key(|node| Reverse(keys(node)));
     let first = keys(copies.first()?);
     if copies.iter().all(|node| keys(node) == first) {
         return None;

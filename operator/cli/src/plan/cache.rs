@@ -1,8 +1,9 @@
-//! The answers that the nodes of a cache give once its slots and primaries have moved.
+//! Caches in a forecast: the answers of their nodes once slots and primaries have moved, and what a change may cost.
 
 use std::{collections::BTreeMap, net::Ipv4Addr};
 
 use orlop_crds::CacheTier;
+use orlop_plan::Object;
 use orlop_plan::cache::{
     CacheReading, Restarts, Shape, Size, ZoneRule,
     moves::Moves,
@@ -10,6 +11,16 @@ use orlop_plan::cache::{
     replicated,
     slots::SlotRange,
 };
+
+/// A warning for a cache with less `memory` than before. A plan does not know how much of it the keys use.
+pub(super) fn less_memory(before: Option<&Object>, after: &Object) -> Option<String> {
+    let memory = |object: &Object| match object {
+        Object::CacheTier(cache) => cache.spec.valkey.as_ref()?.memory().units(),
+        _ => None,
+    };
+    let warning = "if the keys do not fit into the smaller `memory`, the cache evicts some or refuses new ones";
+    (memory(after)? < memory(before?)?).then(|| warning.to_owned())
+}
 
 /// A complete cluster of the declared size. `None` for a cache that does not run yet.
 pub(super) fn expected(cache: &CacheTier) -> Option<CacheReading> {
@@ -58,6 +69,7 @@ fn view(id: NodeId, is_primary: bool, members: BTreeMap<NodeId, Member>) -> Node
         serves: true,
         stray_keys: 0,
         writes_fail: false,
+        is_full: false,
         replication: if is_primary {
             Replication::Primary
         } else {
