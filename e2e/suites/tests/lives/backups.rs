@@ -199,15 +199,15 @@ impl Life {
             let Err(error) = eventually(REACTION, "DataProtected is true", is_true).await else {
                 return Ok(true);
             };
-            match self.database().status().await?.protection_cause {
-                // Its command is a Restore, whose effect on the ledger the life must know.
-                Some(cause) if cause.reason == Reason::DataConflict => {
-                    if self.data.store.has_old_data {
-                        return self.restore_newest().await.map(|()| false);
-                    }
+            if let Some(cause) = self.database().status().await?.protection_cause {
+                // The command for a conflict is a Restore, whose effect on the ledger the life must know.
+                let is_conflict = cause.reason == Reason::DataConflict;
+                if is_conflict && self.data.store.has_old_data {
+                    return self.restore_newest().await.map(|()| false);
                 }
-                Some(cause) if self.execute(&cause).await? => return Ok(false),
-                _ => (),
+                if !is_conflict && self.execute(&cause).await? {
+                    return Ok(false);
+                }
             }
             ensure!(
                 began.elapsed() < patience()?,

@@ -19,12 +19,20 @@ lives! {
         "postgres", "start:postgres.standbys=1 lose-all-pods lose-all-pods lose-all-pods restore:3";
     postgres_has_a_way_out_when_its_primary_is_lost_while_the_standby_is_away:
         "postgres", "start:postgres.standbys=1 keep-away:1 +lose-volume:0";
+    postgres_has_standbys_and_backups_with_strict_settings_for_sessions:
+        "postgres", r#"start:postgres.parameters={"default_transaction_isolation":"serializable","idle_session_timeout":"2s"}
+                       usual:postgres.standbys=1 lose-pod:0"#;
+    mongodb_offers_no_undo_to_old_data_whose_volume_is_lost:
+        "mongodb", "start restore:0 usual:mongodb.members=3 lose-volume:0 undo";
     mongodb_archives_right_after_the_loss_of_its_keys:
         "mongodb", "start lose-secret:keys";
     mongodb_gets_its_store_back_after_an_undo_to_an_empty_database:
         "mongodb", "start lose-volume:0 undo";
     mongodb_takes_no_data_from_the_volumes_of_removed_members:
         "mongodb", "start:mongodb.members=3 toggle:backup usual:mongodb.members=1 reapply-changed:mongodb.members=3";
+    a_shard_that_has_started_empty_keeps_its_keys_when_removed_replicas_return:
+        "sharded", "start:valkey.replicasPerShard=1 keep-away:2 usual:valkey.replicasPerShard=0 lose-volume:1 \
+                    lose-volume:1 usual:valkey.replicasPerShard=1";
     rabbitmq_forms_no_second_cluster_from_the_volumes_of_removed_nodes:
         "rabbitmq", "start:rabbitmq.nodes=3 usual:rabbitmq.nodes=1 move:claims +lose-secret usual:rabbitmq.nodes=3";
     kafka_does_not_get_requeued_dead_letters_back_when_it_is_killed:

@@ -96,7 +96,7 @@ async fn live<E: Engine>(
     times: &mut BTreeMap<&'static str, Duration>,
 ) -> Result<()> {
     // A restore keeps the replaced data, and the log of the import needs room too.
-    let mut engine = E::start(namespace, &format!("{}M", 2000 + 5 * megabytes)).await?;
+    let mut engine = E::start(namespace, &format!("{}M", 2200 + 5 * megabytes)).await?;
     let (database, rows) = (
         Database::of(namespace, E::DATABASE),
         megabytes * ROWS_IN_MEGABYTE,
