@@ -11,7 +11,8 @@ use super::SENTINELS;
 use crate::{
     kube::stable::fingerprint,
     protocols::valkey::{
-        reading::{Node, ParseError, State, field, is_full, is_outdated, keys, number},
+        memory::is_full,
+        reading::{Node, ParseError, State, field, is_outdated, keys, number},
         shape::Shape,
     },
 };

@@ -1,6 +1,7 @@
 //! How the operator polls a cache with shards and sends commands to it.
 
 pub mod action;
+pub(super) mod memory;
 pub mod moves;
 pub mod reading;
 pub mod shape;
