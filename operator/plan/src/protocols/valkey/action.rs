@@ -154,7 +154,6 @@ mod tests {
         };
         let all = [
             Command::SetConfigEpoch(1),
-            Command::BumpEpoch,
             Command::Meet(peer.clone()),
             Command::AddSlots([SlotRange::of_shard(0, 3)].into_iter().collect()),
             Command::Replicate(id.clone()),
@@ -169,6 +168,7 @@ mod tests {
                 is_first: false,
             }),
             Command::CloseSlot(SlotRange::of_shard(0, 3)),
+            Command::BumpEpoch,
         ];
         for command in &all {
             // A new command must be added to the list above.
