@@ -4,7 +4,7 @@
 //! that allows 1 MiB can have a record of 5 MiB, and refuses its plain copy. Such a copy is sent again with
 //! gzip, which all clients can read. The others stay plain, because some hosted services allow no compression.
 
-use std::time::Duration;
+use std::{sync::OnceLock, time::Duration};
 
 use rdkafka::{
     ClientConfig, Message as _,
@@ -23,8 +23,9 @@ const UNCOMPRESSED_BYTES_MAX: &str = "1000000000";
 
 pub(crate) struct Copier {
     plain: Producer,
-    /// Settings of a second producer. It is rarely needed, and has its own threads and connections.
-    compressing: ClientConfig,
+    /// Created at its first use, because it is rarely needed and has its own threads and connections.
+    compressing: OnceLock<KafkaResult<Producer>>,
+    compressing_config: ClientConfig,
 }
 
 impl Copier {
@@ -38,7 +39,8 @@ impl Copier {
             .set("message.max.bytes", UNCOMPRESSED_BYTES_MAX);
         Ok(Self {
             plain,
-            compressing: config,
+            compressing: OnceLock::new(),
+            compressing_config: config,
         })
     }
 
@@ -76,8 +78,16 @@ impl Copier {
         if !is_too_large(&sent) {
             return sent;
         }
-        let compressing = self.compressing.create_with_context(LastError::default())?;
-        send(&compressing, record, topic, headers).await
+        let create = || {
+            self.compressing_config
+                .create_with_context(LastError::default())
+        };
+        let compressing = self
+            .compressing
+            .get_or_init(create)
+            .as_ref()
+            .map_err(Clone::clone)?;
+        send(compressing, record, topic, headers).await
     }
 }
 

@@ -64,9 +64,7 @@ async fn large_dead_letters_return_or_stay_and_hold_up_no_other() -> Result<()> 
             "/spec/workers/0/replicas",
             json!(1),
         )?;
-        namespace
-            .start(&with(app, "/spec/brokers/0/kafka/nodes", json!(1))?)
-            .await?;
+        namespace.start(&app).await?;
         let ledger = JobLedger::of(namespace).await?;
         for sort in ["count=2", "large=compressed", "large=random", "count=2"] {
             ledger

@@ -1,9 +1,9 @@
 //! Shows, requeues and deletes the oldest records of a topic, for `orlop queue`.
 
-use std::collections::{BTreeMap, btree_map::Entry};
+use std::collections::{BTreeMap, BTreeSet, btree_map::Entry};
 
 use base64::{Engine as _, prelude::BASE64_STANDARD};
-use futures::future::try_join_all;
+use futures::future::join_all;
 use orlop_contract::kafka::{GROUP_HEADER, Purpose, Record, Visit, Visited};
 use rdkafka::{
     Message as _, Offset,
@@ -22,6 +22,14 @@ use crate::{
 const BYTES_MAX: usize = 4 << 20;
 /// Records in which a call searches for a text. More would take longer than the caller waits.
 const SEARCHED_MAX: usize = 100_000;
+
+/// Where a requeued record is now.
+#[derive(PartialEq, Eq)]
+enum Copied {
+    AsJob,
+    /// It is too large for its topic. Kafka deletes only the oldest records, so it moves behind the others.
+    AsDeadLetter,
+}
 
 impl Agent {
     pub(super) fn visit(&self, visit: &Visit) -> KafkaResult<Visited> {
@@ -51,8 +59,12 @@ impl Agent {
             Purpose::Peek { .. } => records.extend(taken.iter().map(show)),
             // An interruption between the two steps can repeat a record, but cannot lose one.
             Purpose::Requeue { to, groups } => {
-                too_large = self.runtime.block_on(self.requeue(&taken, to, groups))?;
-                self.delete(topic, &taken)?;
+                let results = self.runtime.block_on(self.requeue(&taken, to, groups))?;
+                // Also after a failure, because the next call would repeat these.
+                self.delete(topic, copied_oldest(&taken, &results))?;
+                for copy in results {
+                    too_large += u32::from(copy? == Copied::AsDeadLetter);
+                }
             }
             Purpose::Delete => self.delete(topic, &taken)?,
         }
@@ -63,15 +75,14 @@ impl Agent {
         })
     }
 
-    /// Publishes the records in their order. Returns the number of those that are too large for the topic `to`.
-    /// Kafka deletes only the oldest records, so each of them gets a copy behind the other dead letters.
+    /// Publishes the records in their order, until a batch has a failure. Returns the result of each attempt.
     async fn requeue(
         &self,
         records: &[OwnedMessage],
         to: &str,
         groups: &[String],
-    ) -> KafkaResult<u32> {
-        /// `try_join_all` starts only so many futures in their order.
+    ) -> KafkaResult<Vec<KafkaResult<Copied>>> {
+        /// `join_all` starts only so many futures in their order.
         const IN_ORDER_MAX: usize = 30;
         let copier = Copier::new(&self.cluster, "orlop-agent", self.errors.clone())?;
         let copy = async |record| {
@@ -82,27 +93,31 @@ impl Agent {
             let header = group.map(|group| (GROUP_HEADER, group.clone()));
             let sent = copier.publish(record, to, header.as_slice()).await;
             if is_too_large(&sent) {
-                return copier.append(record).await.map(|()| 1);
+                return copier.append(record).await.map(|()| Copied::AsDeadLetter);
             }
-            sent.map(|()| 0)
+            sent.map(|()| Copied::AsJob)
         };
-        let mut too_large = 0;
+        let mut results = Vec::new();
         for batch in records
             .split_inclusive(is_large)
             .flat_map(|part| part.chunks(IN_ORDER_MAX))
         {
-            too_large += try_join_all(batch.iter().map(&copy))
-                .await?
-                .iter()
-                .sum::<u32>();
+            results.extend(join_all(batch.iter().map(&copy)).await);
+            if results.iter().any(Result::is_err) {
+                break;
+            }
         }
-        Ok(too_large)
+        Ok(results)
     }
 
     /// Deletes these records, which must be the oldest ones of their partitions.
-    fn delete(&self, topic: &str, records: &[OwnedMessage]) -> KafkaResult<()> {
+    fn delete<'a>(
+        &self,
+        topic: &str,
+        records: impl IntoIterator<Item = &'a OwnedMessage>,
+    ) -> KafkaResult<()> {
         let after = |it: &OwnedMessage| (it.partition(), Offset::Offset(it.offset() + 1));
-        let ends: BTreeMap<_, _> = records.iter().map(after).collect();
+        let ends: BTreeMap<_, _> = records.into_iter().map(after).collect();
         if !ends.is_empty() {
             let options = admin_options(CHANGE_TIMEOUT);
             let deleted = self.admin.delete_records(&list(topic, ends)?, &options);
@@ -142,6 +157,22 @@ impl Agent {
     }
 }
 
+/// The records of each partition until the first one without a copy, which must not be deleted.
+fn copied_oldest<'a>(
+    records: &'a [OwnedMessage],
+    results: &[KafkaResult<Copied>],
+) -> Vec<&'a OwnedMessage> {
+    let (mut oldest, mut failed_partitions) = (Vec::new(), BTreeSet::new());
+    for (record, copy) in records.iter().zip(results) {
+        if copy.is_err() {
+            failed_partitions.insert(record.partition());
+        } else if !failed_partitions.contains(&record.partition()) {
+            oldest.push(record);
+        }
+    }
+    oldest
+}
+
 fn contains(record: &OwnedMessage, text: &str) -> bool {
     let headers = client::headers(record).map(|header| header.value);
     let mut parts = [record.key(), record.payload()]
@@ -160,5 +191,38 @@ fn show(record: &OwnedMessage) -> Record {
         key: record.key().map(text),
         headers: headers.collect(),
         value_base64: BASE64_STANDARD.encode(record.payload().unwrap_or_default()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rdkafka::Timestamp;
+
+    use super::*;
+
+    #[test]
+    fn after_a_failed_requeue_only_records_with_a_copy_are_deleted() {
+        let records = [(0, 0), (0, 1), (0, 2), (1, 0), (1, 1)].map(|(partition, offset)| {
+            OwnedMessage::new(
+                None,
+                None,
+                "jobs.dead".to_owned(),
+                Timestamp::NotAvailable,
+                partition,
+                offset,
+                None,
+            )
+        });
+        let results = [
+            Ok(Copied::AsJob),
+            Err(KafkaError::Canceled),
+            Ok(Copied::AsJob),
+            Ok(Copied::AsDeadLetter),
+        ];
+        let deleted = copied_oldest(&records, &results).into_iter();
+        let deleted: Vec<_> = deleted
+            .map(|record| (record.partition(), record.offset()))
+            .collect();
+        assert_eq!(deleted, [(0, 0), (1, 0)]);
     }
 }
