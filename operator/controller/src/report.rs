@@ -11,6 +11,7 @@ use kube::{
     api::{Patch, PatchParams, PostParams},
     core::{PartialObjectMeta, Request},
 };
+use orlop_crds::Reason;
 use orlop_plan::{Notice, NoticeLevel};
 use serde_json::json;
 
@@ -43,7 +44,7 @@ pub(crate) enum Reported {
     Failed(CallError),
 }
 
-/// Writes the status if it differs. Events and metrics follow only after a written status.
+/// Writes the status if it differs. Its events and metrics follow only after a written status.
 ///
 /// The write contains the observed resource version, so a replaced leader cannot overwrite a newer
 /// status.
@@ -63,6 +64,13 @@ pub(crate) async fn report<K: Primary>(
     let applied = match call(apply_status(client, object, status)).await {
         Ok(applied) => applied,
         Err(error) => {
+            publish(
+                client,
+                object,
+                old_definition(&error).as_slice(),
+                &context.identity,
+            )
+            .await;
             return match error.into() {
                 WriteFailure::Conflict | WriteFailure::NotFound(_) | WriteFailure::Terminating => {
                     Reported::Stale
@@ -84,6 +92,23 @@ pub(crate) async fn report<K: Primary>(
     publish(client, object, notices, &context.identity).await;
     record_releases::<K>(metrics, object.status(), status, now);
     Reported::Written(version.and_then(|version| version.parse().ok()))
+}
+
+/// The event for a status with a field that its definition lacks. The status itself cannot report that.
+fn old_definition(error: &CallError) -> Option<Notice> {
+    let CallError::Answered(answer) = error else {
+        return None;
+    };
+    // The code of this answer is 500, so only its text tells it from a passing fault.
+    answer.message.contains("field not declared in schema").then(|| Notice {
+        level: NoticeLevel::Warning,
+        reason: Reason::ApplyFailed,
+        action: "Reconcile",
+        message: format!(
+            "the status cannot be written, so apply the CustomResourceDefinitions of the operator's version: {}",
+            answer.message
+        ),
+    })
 }
 
 async fn apply_status<K: Primary>(
@@ -230,6 +255,18 @@ mod tests {
     async fn the_status_of_a_changed_object_is_stale() {
         let (reported, _) = report(&json!({}), &[failure(409, "changed")]).await;
         assert!(matches!(reported, Reported::Stale), "{reported:?}");
+    }
+
+    #[tokio::test]
+    async fn a_definition_that_lacks_a_field_of_the_status_is_reported_in_an_event() {
+        let refusal = failure(500, ".status.summary: field not declared in schema");
+        let (reported, script) = report(&json!({}), &[refusal, metadata(&json!({}))]).await;
+        assert!(matches!(reported, Reported::Failed(_)), "{reported:?}");
+        let note = script.calls().pop().unwrap().body["note"].to_string();
+        assert!(
+            note.contains("apply the CustomResourceDefinitions"),
+            "{note}"
+        );
     }
 
     #[test]
