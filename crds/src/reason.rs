@@ -185,7 +185,7 @@ impl Reason {
             Self::InvalidSpec => "the API server accepted the spec, but Orlop cannot run it",
             Self::RuleBroken => "the spec breaks a rule of its Environment, and is held back",
             Self::ApplyFailed => {
-                "the API server has refused a write, or a broker a topic or a queue"
+                "the API server has refused a write, or a broker has refused a topic or a queue"
             }
             Self::QuotaExceeded => "a ResourceQuota of the namespace is too small for the pods",
             Self::PodsForbidden => {

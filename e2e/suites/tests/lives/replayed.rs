@@ -22,6 +22,8 @@ lives! {
     postgres_has_standbys_and_backups_with_strict_settings_for_sessions:
         "postgres", r#"start:postgres.parameters={"default_transaction_isolation":"serializable","idle_session_timeout":"2s"}
                        usual:postgres.standbys=1 lose-pod:0"#;
+    postgres_undoes_an_undo_that_has_run_on_a_removed_standby:
+        "postgres", "start:postgres.standbys=1 keep-away:0 restore:0 usual:postgres.standbys=0 undo undo";
     mongodb_offers_no_undo_to_old_data_whose_volume_is_lost:
         "mongodb", "start restore:0 usual:mongodb.members=3 lose-volume:0 undo";
     mongodb_archives_right_after_the_loss_of_its_keys:

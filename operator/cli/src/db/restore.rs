@@ -189,17 +189,9 @@ fn success(restore: &Target<Restore>, database: &Database) -> String {
     let result = printable(result.unwrap_or("the data is restored"));
     let mut lines = vec![format!("{} has succeeded: {result}", restore.title())];
     let mut old_data = database.status.old_data.iter();
-    match old_data.find(|data| data.restore == restore.name()) {
-        // The Job has only replaced the outdated copy of that standby.
-        Some(data) if removed_claim(database, data).is_some() => lines.push(format!(
-            "it ran on a removed standby, so the former primary sets the replaced data aside: `{}` lists it",
-            database.command("status")
-        )),
-        Some(data) => {
-            lines.push("the replaced data stays on the volume".to_owned());
-            lines.extend(choices(database, data).map(|choice| format!("  {choice}")));
-        }
-        None => (),
+    if let Some(data) = old_data.find(|data| data.restore == restore.name()) {
+        lines.push("the replaced data stays on the volume".to_owned());
+        lines.extend(choices(database, data).map(|choice| format!("  {choice}")));
     }
     lines.join("\n") + "\n"
 }

@@ -71,7 +71,9 @@ pub(super) fn primary_changed<K: Primary>(
     };
     let key = ObjectKey::of(state.meta());
     child_changed(change, informers, queues);
+    let both = change.before.as_deref().zip(change.after.as_deref());
     if change.changes_spec()
+        || both.is_some_and(|(before, after)| after.has_news_for_readers(before))
         || is_ready(change.before.as_deref()) != is_ready(change.after.as_deref())
     {
         queues.add_readers(&key.namespace, &ObjectName::new(K::KIND, &key.name));

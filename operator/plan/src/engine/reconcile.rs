@@ -66,6 +66,11 @@ pub trait Reconcile:
         None
     }
 
+    /// Whether objects that refer to this one need a pass, although its spec and its readiness are as `before`.
+    fn has_news_for_readers(&self, _before: &Self) -> bool {
+        false
+    }
+
     /// Whether the plan needs all objects and pods of Orlop in the namespace, as NetworkPolicies do. A
     /// changed [`Neighbour`](crate::Neighbour) then causes a pass.
     fn needs_neighbours(&self) -> bool {

@@ -6,6 +6,9 @@
 
 use orlop_crds::{RemedyType, RootCause, fix::RELEASE, pod::PodExtensions};
 
+use super::condition::MESSAGE_CHARS_MAX;
+use crate::kube::text::shorten;
+
 /// Gives the fix its object and the whole path of its field. `field` returns the path of a setting, or `None`
 /// if the object has no such setting. A fix that has an object is complete: it was taken over from a
 /// component, or it is about another object.
@@ -14,6 +17,8 @@ pub(crate) fn complete(
     object: &impl ToString,
     field: impl FnOnce(&str) -> Option<String>,
 ) {
+    // Each cause of a status passes here, and quoted answers may be long.
+    cause.detail = shorten(&cause.detail, MESSAGE_CHARS_MAX);
     let Some(remedy) = cause
         .remedy
         .as_mut()

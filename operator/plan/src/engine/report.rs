@@ -5,10 +5,7 @@ use kube::Resource;
 use orlop_crds::{CommonStatus, ConditionType, Duration, Fix, Reason, Remedy, RootCause};
 
 use super::{ConditionUpdate, Failure, Notice, Plan, Reconcile, Writes, condition, fence, remedy};
-use crate::{
-    Action,
-    kube::{metadata, text::shorten},
-};
+use crate::{Action, kube::metadata};
 
 /// Decisions of a kind in one pass. The engine adds the shared part of the status and makes a
 /// [`Plan`].
@@ -275,11 +272,7 @@ fn completed<K: Reconcile>(
     original: &RootCause,
     deadline: SignedDuration,
 ) -> RootCause {
-    let mut cause = RootCause {
-        // Quoted answers may be long.
-        detail: shorten(&original.detail, condition::MESSAGE_CHARS_MAX),
-        ..original.clone()
-    };
+    let mut cause = original.clone();
     let own = cause
         .remedy
         .as_mut()

@@ -3,7 +3,7 @@
 //! The request has the UID of the object, and the backup keeps it in the store. So a repeated
 //! request makes no second backup.
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use orlop_contract::backup::{BACKUP_PATH, StoreStatus};
 use orlop_crds::{
@@ -27,9 +27,6 @@ pub struct ValidatedBackup {
     cluster_domain: String,
     is_complete: bool,
 }
-
-/// A database wakes its Backups when its spec or its readiness changes, but not when its store loses one.
-const EXPIRY_CHECK_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
 
 impl Reconcile for Backup {
     type Valid = ValidatedBackup;
@@ -77,10 +74,7 @@ impl Reconcile for Backup {
         let status = recorded.filter(|_| backup.is_complete).cloned();
         if let Some(status) = status.or_else(|| backup.made(store?, observed)) {
             let readiness = backup.of_complete(&status, observed);
-            return Report {
-                wake_at: Some(now + EXPIRY_CHECK_INTERVAL),
-                ..Report::new(status, readiness, Writes::default())
-            };
+            return Report::new(status, readiness, Writes::default());
         }
         let cause = match backup.database(observed) {
             Ok((database, _)) => backup.waiting(database, store),

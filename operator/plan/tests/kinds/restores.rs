@@ -5,11 +5,19 @@ use orlop_contract::{
     backup::{BackupInfo, Space, StoreProblem, StoreStatus, restore_key},
     postgres::{NodeState, Role},
 };
-use orlop_crds::{CommonStatus as _, ConditionType, Reason, database_tier::RestoreRecord};
-use orlop_plan::{AgentsReading, Object};
+use orlop_crds::{Backup, CommonStatus as _, ConditionType, Reason, database_tier::RestoreRecord};
+use orlop_plan::{AgentsReading, Object, Reconcile as _};
 use serde_json::{Value, json};
 
-use crate::{standbys::Nodes, tier::answer};
+use crate::{
+    standbys::Nodes,
+    tier::{Simulation, Tier, answer},
+};
+
+impl Tier for Backup {
+    const KIND: &'static str = "Backup";
+    type Server = ();
+}
 
 impl Nodes {
     fn add_restore(&mut self, phase: &Value) {
@@ -17,7 +25,7 @@ impl Nodes {
         let route = json!({"server": "server", "secretName": "keys", "recovery": recovery});
         let restore = json!({
             "apiVersion": "orlop.dev/v1alpha1", "kind": "Restore",
-            "metadata": {"name": "back", "uid": "uid-1"},
+            "metadata": {"name": "back", "uid": "uid-1", "creationTimestamp": self.simulation.now},
             "spec": {"database": "hold"}, "status": {"phase": phase, "route": route},
         });
         self.simulation.observed.restores = vec![serde_json::from_value(restore).unwrap()];
@@ -74,6 +82,22 @@ impl Nodes {
             .unwrap()
     }
 
+    /// A single node, with an undo to old data on the volume of the removed node 2, which is not ready yet.
+    fn undoing() -> Self {
+        let mut nodes = Self::settled(&json!({"postgres": {}}));
+        nodes.answer(|_, _| ());
+        nodes.add_restore(&json!("Accepted"));
+        nodes.unready = vec![2];
+        let simulation = &mut nodes.simulation;
+        simulation.claims = vec![json!({"metadata": {"name": "data-hold-pg2-0"}})];
+        simulation.tier.status.as_mut().unwrap().old_data =
+            serde_json::from_value(json!([{"restore": "first", "node": 2}])).unwrap();
+        simulation.observed.restores[0].spec.from =
+            serde_json::from_value(json!({"oldData": "first"})).unwrap();
+        assert_eq!(nodes.settle(), ["restart 0", "start 2"]);
+        nodes
+    }
+
     /// A database whose node 1 is the primary, with the Job of a Restore.
     fn replacing() -> Self {
         let mut nodes = Self::settled(&json!({"postgres": {"standbys": 2}}));
@@ -97,6 +121,23 @@ fn the_restored_node_starts_alone_and_without_the_state_of_patroni() {
     );
     assert_eq!(nodes.record().failure, None);
     assert_eq!(nodes.simulation.ready().0, Reason::Available);
+}
+
+#[test]
+fn a_removed_standby_catches_up_before_its_old_data_comes_back() {
+    let mut nodes = Nodes::undoing();
+    assert_eq!(nodes.simulation.ready().0, Reason::Degraded);
+    nodes.unready.clear();
+    assert_eq!(nodes.settle(), ["stop 0", "stop 2", "job"]);
+}
+
+#[test]
+fn an_undo_does_not_wait_for_a_primary_that_never_starts() {
+    let mut nodes = Nodes::undoing();
+    nodes.unready.push(0);
+    assert_eq!(nodes.settle(), [""; 0]);
+    nodes.simulation.now += jiff::SignedDuration::from_mins(3);
+    assert_eq!(nodes.settle(), ["stop 0", "stop 2", "job"]);
 }
 
 #[test]
@@ -224,5 +265,23 @@ fn a_claim_for_backups_that_waits_with_an_earlier_class_has_a_command_as_its_fix
             .message;
         let command = "`kubectl delete pvc/hold-pg-backup --wait=false`";
         assert_eq!(message.contains(command), has_command, "{message}");
+    }
+}
+
+#[test]
+fn a_backup_expires_as_soon_as_the_store_begins_after_it() {
+    let mut nodes = Nodes::settled(&json!({"postgres": {}, "backup": {}}));
+    let mut backup = Simulation::<Backup>::of("harbour", "first", &json!({"database": "hold"}));
+    let made = json!({"label": "20261122-000000F", "endedAt": nodes.simulation.now, "store": {}});
+    backup.tier.status = serde_json::from_value(made).unwrap();
+    for reason in [Reason::Available, Reason::BackupExpired] {
+        let before = nodes.simulation.tier.clone();
+        nodes.answer(|_, _| ());
+        nodes.settle();
+        assert!(nodes.simulation.tier.has_news_for_readers(&before));
+        backup.observed.referenced = vec![nodes.simulation.tier.clone().into()];
+        assert_eq!(backup.pass().wake_at, None);
+        assert_eq!(backup.ready().0, reason);
+        nodes.simulation.now += jiff::SignedDuration::from_hours(24);
     }
 }

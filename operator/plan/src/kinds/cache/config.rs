@@ -194,9 +194,10 @@ pub(super) fn users(cache: &ValidatedCache, passwords: &Passwords<'_>) -> String
 /// also than [`NEW_EPOCH`] and [`CLIENT_COMMANDS`], and an upgrade restarts nothing. Its nodes get them at their
 /// next start.
 pub(super) fn users_at_start(cache: &ValidatedCache, passwords: &Passwords<'_>) -> String {
+    let no_further_permissions = [""; 2];
     format!(
         "{DEFAULT_USER}\n{}",
-        named_users(cache, passwords, ["", ""])
+        named_users(cache, passwords, no_further_permissions)
     )
 }
 

@@ -210,7 +210,7 @@ impl View<'_> {
         Some(cause.into())
     }
 
-    /// It is no state of the machines, because it must not hold up the restarts that bring more memory.
+    /// Only the status reports this. As a cause of the cluster, it would hold up the restarts that bring more memory.
     fn lack_of_memory(&self) -> Option<RootCause> {
         self.progress?.nodes.values().find(|node| node.is_full)?;
         let detail =

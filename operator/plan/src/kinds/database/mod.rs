@@ -76,6 +76,13 @@ impl Reconcile for DatabaseTier {
         rules::broken_rules(&self.clone().into(), rules)
     }
 
+    /// A Backup expires when the range of the store begins after it.
+    fn has_news_for_readers(&self, before: &Self) -> bool {
+        let oldest =
+            |database: &Self| Some(database.status.as_ref()?.backup.as_ref()?.reachable_from.0);
+        oldest(self) != oldest(before)
+    }
+
     fn field(&self, setting: &str, cause: &RootCause) -> Option<String> {
         Agent::of(&self.spec)?.field(self.metadata.name.as_deref()?, setting, &cause.object)
     }

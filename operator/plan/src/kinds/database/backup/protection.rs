@@ -7,7 +7,8 @@ use orlop_contract::{
     postgres::{NodeState, Role},
 };
 use orlop_crds::{
-    CommonStatus as _, ConditionType, Fix, Reason, RootCause, database_tier::BackupsStatus,
+    CommonStatus as _, ConditionType, DatabaseTierStatus, Fix, Reason, RootCause,
+    database_tier::BackupsStatus,
 };
 
 use super::Backups;
@@ -49,7 +50,7 @@ impl<'a> Protection<'a> {
         }
     }
 
-    pub(crate) fn status(&self) -> Option<BackupsStatus> {
+    fn status(&self) -> Option<BackupsStatus> {
         let recorded = &self.backups.recorded.backup;
         let Some(store) = self.store else {
             return recorded.clone();
@@ -72,8 +73,14 @@ impl<'a> Protection<'a> {
         })
     }
 
+    /// Fills the fields about backups in the status, and returns the condition `DataProtected`.
+    pub(crate) fn report(&self, status: &mut DatabaseTierStatus) -> Option<ConditionUpdate> {
+        (status.backup, status.protection_cause) = (self.status(), self.cause());
+        self.condition(status.protection_cause.as_ref())
+    }
+
     /// Why the data is not protected.
-    pub(crate) fn cause(&self) -> Option<RootCause> {
+    fn cause(&self) -> Option<RootCause> {
         let Backups {
             agent,
             tier,
@@ -102,7 +109,7 @@ impl<'a> Protection<'a> {
     }
 
     /// The condition for the result of [`Self::cause`].
-    pub(crate) fn condition(&self, cause: Option<&RootCause>) -> Option<ConditionUpdate> {
+    fn condition(&self, cause: Option<&RootCause>) -> Option<ConditionUpdate> {
         let kind = ConditionType::DataProtected;
         if cause.is_none() && !self.is_polled {
             return ConditionUpdate::unchanged(self.backups.recorded.condition(kind)?, kind);

@@ -58,7 +58,7 @@ pub(super) fn lost_claim(
         .volumes
         .iter()
         .find(|claim| !is_usable(claim, observed));
-    // Each shard has at least one of the volumes.
+    // The old data has at most as many shards as volumes. A surplus shard has none of them, and is skipped.
     let shards = u8::try_from(data.volumes.len()).unwrap_or(u8::MAX);
     let emptied = claims_by_set(mongodb, Some(shards))
         .into_iter()

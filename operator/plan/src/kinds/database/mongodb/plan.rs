@@ -107,12 +107,8 @@ pub(in crate::kinds::database) fn plan(
         .agents
         .as_ref()
         .and_then(|it| it.recent(now));
-    let protection = backups.map(|it| Protection::new(it, store, now));
-    status.protection_cause = protection.as_ref().and_then(Protection::cause);
-    let condition = protection
-        .as_ref()
-        .and_then(|protection| protection.condition(status.protection_cause.as_ref()));
-    status.backup = protection.as_ref().and_then(Protection::status);
+    let condition =
+        backups.and_then(|backups| Protection::new(backups, store, now).report(&mut status));
     (status.restore, status.old_data) = (restore.record, restore.old_data);
     // Failed probes and the Secrets of a store are not watched, and an answer becomes newer than the start
     // of a pod without a change.

@@ -7,7 +7,12 @@ use std::collections::BTreeSet;
 
 use orlop_contract::postgres::Content;
 
-use super::{first_node::FirstNode, pass::Pass, patroni::State, restoring::Stage};
+use super::{
+    first_node::FirstNode,
+    pass::Pass,
+    patroni::State,
+    restoring::{self, Stage},
+};
 use crate::{kube::restarts::Restarts, protocols::agents::AgentsReading};
 
 #[derive(Clone, Debug)]
@@ -46,7 +51,8 @@ impl Layout {
         }
         // A standby copies its data from a primary that runs with Patroni.
         let may_start = |node: &u8| state.writer.is_some() || pass.stateful_set(*node).is_some();
-        nodes.extend((1..=standbys).filter(may_start));
+        let wanted = (1..=standbys).chain(restoring::node_of_next_undo(pass));
+        nodes.extend(wanted.clone().filter(may_start));
         if leader.is_none_or(|leader| leader > standbys) {
             nodes.extend(pass.existing());
             if !is_plain {
@@ -57,10 +63,14 @@ impl Layout {
             pass.existing()
                 .filter(|node| has_unreported_data(pass, *node, reading)),
         );
-        let mut others = pass.existing().chain(pass.with_pods()).chain(nodes.clone());
+        let mut others = pass
+            .existing()
+            .chain(pass.with_pods())
+            .chain(nodes.clone())
+            .chain(wanted);
         let is_complete = leader == Some(0) && state.voters.is_empty();
         let may_be_plain = is_plain || state.writer.is_none() || is_complete;
-        let has_patroni = standbys > 0 || others.any(|node| node > 0) || !may_be_plain;
+        let has_patroni = others.any(|node| node > 0) || !may_be_plain;
         Self {
             nodes,
             has_patroni,

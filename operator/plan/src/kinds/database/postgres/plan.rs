@@ -67,21 +67,17 @@ pub(crate) fn plan(pass: Pass<'_>, now: Timestamp) -> Report<DatabaseTierStatus>
     let claims = pass.postgres.volumes.writes(pass.tier, observed);
     writes.list.extend(claims);
 
-    let restore = restoring::advance(pass, stage, view.last_primary(), reading);
-    let protection = pass
-        .backups()
-        .map(|backups| Protection::new(backups, reading, now));
-    let status = DatabaseTierStatus {
-        backup: protection.as_ref().and_then(Protection::status),
-        protection_cause: protection.as_ref().and_then(Protection::cause),
+    let restore = restoring::advance(&view);
+    let mut status = DatabaseTierStatus {
         old_data: restoring::old_data(pass, restore.as_ref(), reading),
         restore,
         flows: flows::of(pass),
         ..view.status(&runner.image)
     };
     let readiness = view.readiness(turn, !restarts.outdated.is_empty(), &status.old_data);
-    let condition =
-        protection.and_then(|protection| protection.condition(status.protection_cause.as_ref()));
+    let condition = pass
+        .backups()
+        .and_then(|backups| Protection::new(backups, reading, now).report(&mut status));
     // Failed probes and the Secrets of a store are not watched.
     let is_settled = present_reason(readiness.as_ref(), Some(recorded)) == Some(Reason::Available)
         && condition.as_ref().is_none_or(|condition| condition.status);

@@ -6,7 +6,11 @@
 //! 2. `Replacing`: the last node stops, and a Job replaces its data. A failure changes nothing.
 //! 3. `Starting`: Patroni's ConfigMaps are created again, and that node starts alone.
 //! 4. `Ended`: the other nodes start, and copy the new data.
+//!
+//! An undo runs on the node that has the old data, and keeps what it replaces there. So a standby first catches
+//! up with the primary, also one that was removed. Otherwise a second undo would bring its outdated copy back.
 
+use jiff::SignedDuration;
 use k8s_openapi::api::batch::v1::Job;
 use orlop_contract::postgres::{DISCARD_PATH, Origin, RestoreConfig, Role};
 use orlop_crds::{
@@ -15,7 +19,7 @@ use orlop_crds::{
 };
 use serde_json::json;
 
-use super::{Names, pass::Pass, patroni, runner};
+use super::{Names, pass::Pass, patroni, runner, status::View};
 use crate::{
     Action, Kind, Object, ObjectName,
     kinds::database::{
@@ -28,6 +32,10 @@ use crate::{
     protocols::agents::{AgentTask, AgentsReading},
     tier::Volumes,
 };
+
+/// How long an undo waits for a primary that is not ready. A single node restarts to get a standby, but a
+/// primary that never starts may be the reason for the undo.
+const PRIMARY_WAIT: SignedDuration = SignedDuration::from_mins(3);
 
 /// What the recorded step allows.
 #[derive(Clone, Copy, Debug)]
@@ -92,16 +100,11 @@ impl<'a> Stage<'a> {
     }
 }
 
-/// The record after this pass. `primary`: the present or the last primary.
-pub(super) fn advance(
-    pass: Pass<'_>,
-    stage: Stage<'_>,
-    primary: u8,
-    reading: Option<&AgentsReading>,
-) -> Option<RestoreRecord> {
-    let Some(record) = stage.record() else {
-        let last = pass.postgres.recorded.restore.as_ref();
-        return begin(pass, last, primary, reading).or_else(|| last.cloned());
+/// The record after this pass.
+pub(super) fn advance(view: &View<'_>) -> Option<RestoreRecord> {
+    let pass = view.pass;
+    let Some(record) = view.stage.record() else {
+        return begin(view).or_else(|| pass.postgres.recorded.restore.clone());
     };
     let mut next = record.clone();
     let job = pass.observed.job(&pass.names().restore(&record.uid));
@@ -131,28 +134,37 @@ pub(super) fn advance(
 }
 
 /// The first record of the oldest accepted Restore.
-fn begin(
-    pass: Pass<'_>,
-    last: Option<&RestoreRecord>,
-    primary: u8,
-    reading: Option<&AgentsReading>,
-) -> Option<RestoreRecord> {
+fn begin(view: &View<'_>) -> Option<RestoreRecord> {
+    let (pass, primary) = (view.pass, view.last_primary());
+    let last = pass.postgres.recorded.restore.as_ref();
     let (restore, mut record) = restores::next(last, pass.observed)?;
-    record.node = primary;
+    record.node = node_of_next_undo(pass).unwrap_or(primary);
     // The data itself knows the restores from which it comes.
     if pass.is_ready(primary) && runner::agent_image(pass).is_some() {
-        let state = reading?.nodes.get(&primary)?;
+        let state = view.reading?.nodes.get(&primary)?;
         if state.restores.contains(&key(pass.tier, &record.name)) {
             record.step = RestoreStep::Ended;
             record.result = Some(restores::HAS_RUN.to_owned());
+            return Some(record);
         }
     }
-    if let Some(name) = old_data_of(restore) {
-        let mut old_data = pass.postgres.recorded.old_data.iter();
-        let holder = old_data.find(|data| data.restore == *name);
-        record.node = holder.map_or(primary, |data| data.node);
-    }
-    Some(record)
+    let follows = pass.is_ready(record.node) && view.state.voters.contains(&record.node);
+    let created = restore.metadata.creation_timestamp.as_ref();
+    let lacks_primary = !pass.is_ready(primary)
+        && created.is_some_and(|time| view.now.duration_since(time.0) >= PRIMARY_WAIT);
+    (record.node == primary || follows || lacks_primary).then_some(record)
+}
+
+/// The node with the old data that the next Restore brings back.
+pub(super) fn node_of_next_undo(pass: Pass<'_>) -> Option<u8> {
+    let recorded = &pass.postgres.recorded;
+    let (restore, _) = restores::next(recorded.restore.as_ref(), pass.observed)?;
+    let name = old_data_of(restore)?;
+    let data = recorded
+        .old_data
+        .iter()
+        .find(|data| data.restore == *name)?;
+    Some(data.node)
 }
 
 /// The Job that must stay: while it runs, and for its log after a failure.

@@ -17,7 +17,7 @@ use super::{
     nodes::{Layout, Turn},
     pass::Pass,
     patroni::State,
-    restoring::Stage,
+    restoring::{self, Stage},
     shared_parameters,
 };
 use crate::{
@@ -255,7 +255,8 @@ impl View<'_> {
         let primary = self.layout.primary.filter(|node| self.is_running(*node));
         // A standby can take over only when Patroni has recorded it as a voter.
         let counts = |node: u8| Some(node) == primary || self.state.voters.contains(&node);
-        let nodes = 0..=self.pass.postgres.standbys;
+        let nodes =
+            (0..=self.pass.postgres.standbys).chain(restoring::node_of_next_undo(self.pass));
         let mut missing = nodes.filter(|it| !self.is_running(*it) || !counts(*it));
         let node = primary.map_or(Some(self.last_primary()), |_| missing.next())?;
         let failures = [node].into_iter().chain(missing);
