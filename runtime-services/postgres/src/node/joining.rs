@@ -10,11 +10,11 @@
 //! - When a primary answers, the node deletes its data if the primary has all of it, and otherwise
 //!   moves it aside. Patroni then copies the data of the primary.
 
-use std::time::Duration;
+use std::{convert::Infallible, future::pending, time::Duration};
 
 use anyhow::Result;
 use orlop_agent::files;
-use orlop_contract::postgres::Patroni;
+use orlop_contract::postgres::{Patroni, Role};
 use tokio::time::sleep;
 
 use super::{
@@ -30,6 +30,8 @@ use crate::{
 const JOINED_FILE: &str = "patroni.uid";
 /// Pause between two readings of the record.
 const PAUSE: Duration = Duration::from_secs(1);
+/// The same while the node runs.
+const PAUSE_WHILE_RUNNING: Duration = Duration::from_secs(30);
 
 /// Waits until Patroni may start. Returns whether this node must create the database if its volume is
 /// empty. It has no deadline, because the status of the database says what it waits for.
@@ -53,6 +55,38 @@ pub(super) async fn join(node: &Node, cluster: &Patroni) -> Result<bool> {
             }
         }
         sleep(PAUSE).await;
+    }
+}
+
+/// Joins a record that was created again while the node runs, as soon as it names the node in its present role.
+/// Otherwise each node would copy all data at its next start, perhaps months after the ConfigMaps were deleted.
+pub(super) async fn follow_record(node: &Node) -> Result<Infallible> {
+    let Some(cluster) = &node.config.patroni else {
+        return pending().await;
+    };
+    let (api, name) = (Api::new(cluster)?, &node.config.name);
+    let join_again = async || {
+        let record = api.record().await?;
+        let is_named = match node.role() {
+            Role::Primary => record.writer.as_ref() == Some(name),
+            Role::Standby => record.voters.contains(name),
+            Role::Detached | Role::Down => false,
+        };
+        if is_named && !has_joined(&node.volume, &record)? {
+            files::write(node.volume.file(JOINED_FILE), &record.uid)?;
+            tracing::info!("joined Patroni's new ConfigMaps");
+        }
+        anyhow::Ok(())
+    };
+    loop {
+        sleep(PAUSE_WHILE_RUNNING).await;
+        if let Err(error) = join_again().await {
+            let error = format!("{error:#}");
+            tracing::warn!(
+                error,
+                "failed to compare the volume with Patroni's ConfigMaps"
+            );
+        }
     }
 }
 

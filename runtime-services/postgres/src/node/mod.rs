@@ -118,6 +118,7 @@ pub(crate) async fn run(config: NodeConfig, stop: CancellationToken) -> Result<(
         ended = run_server(&node, &stop) => ended,
         ended = orlop_agent::http::serve(crate::PROGRAM, routes, node.health.clone(), metrics) => ended,
         Err(error) = monitor::run(&node) => Err(error),
+        Err(error) = joining::follow_record(&node) => Err(error),
         Err(error) = patroni::supervise(&node) => Err(error),
         Err(error) = keep_running(backup_server) => Err(error),
         Err(error) = keep_running(pooler) => Err(error),

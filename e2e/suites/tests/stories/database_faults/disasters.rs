@@ -1,7 +1,8 @@
 //! The ways back that `docs/guides/databases.md` describes for lost pods, ConfigMaps and volumes.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use kube::ResourceExt as _;
+use orlop_contract::postgres::STANDBY;
 use orlop_crds::{CommonStatus as _, ConditionType, restore::RestorePhase::Succeeded};
 use orlop_suites::{
     WAIT_MAX,
@@ -9,7 +10,7 @@ use orlop_suites::{
         Database,
         small::{FILL, backup, manifest, start},
     },
-    in_namespace, wait_for_reason, with,
+    eventually, in_namespace, wait_for_reason, with,
 };
 use serde_json::json;
 
@@ -42,6 +43,40 @@ async fn a_database_with_standbys_returns_after_the_loss_of_pods_config_maps_and
         wait_for_reason(namespace, &manifest, "DataConflict", &["Restore"], WAIT_MAX).await?;
         database.restore("newest", json!({}), Succeeded).await?;
         is_whole().await
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes minutes: cargo xtask soak database"]
+async fn a_standby_keeps_its_data_at_the_first_restart_after_the_loss_of_the_config_maps()
+-> Result<()> {
+    in_namespace("new-record", async |namespace| {
+        let (database, ledger) = start(namespace, &manifest("database", 1, None)?).await?;
+        delete(&database, &["configmap", NODES]).await?;
+        let standby = eventually(WAIT_MAX, "the standby has joined", async || {
+            let standby = database.pods(STANDBY).await?.pop();
+            let standby = standby.context("there is none")?.name_any();
+            let log = namespace.kubectl(&format!("logs {standby}")).await?;
+            ensure!(log.contains("joined Patroni's new ConfigMaps"), "not yet");
+            Ok(standby)
+        })
+        .await?;
+        delete(&database, &["pod", &standby]).await?;
+        let log = eventually(WAIT_MAX, "the standby follows again", async || {
+            let log = namespace.kubectl(&format!("logs {standby}")).await?;
+            ensure!(log.contains("started streaming WAL"), "not yet");
+            Ok(log)
+        })
+        .await?;
+        ensure!(
+            !log.contains("bootstrap from leader"),
+            "it has a new copy: {log}"
+        );
+        ledger
+            .verify(&database.access("uri").await?)
+            .await
+            .map(drop)
     })
     .await
 }
