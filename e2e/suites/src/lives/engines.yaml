@@ -54,7 +54,7 @@ engines:
     component:
       postgres:
         storage: 256Mi
-        resources: {requests: {cpu: 20m, memory: 64Mi}, limits: {memory: 256Mi}}
+        resources: {requests: {cpu: 150m, memory: 64Mi}, limits: {memory: 256Mi}}
       backup: {}
     copies: postgres.standbys
     sections: {backup: {}, postgres.pooler: {}}

@@ -24,6 +24,9 @@ lives! {
                        usual:postgres.standbys=1 lose-pod:0"#;
     postgres_undoes_an_undo_that_has_run_on_a_removed_standby:
         "postgres", "start:postgres.standbys=1 keep-away:0 restore:0 usual:postgres.standbys=0 undo undo";
+    postgres_gets_new_passwords_when_its_nodes_share_a_machine:
+        "postgres", r#"start:nodeSelector={"kubernetes.io/hostname":"node-1"} +toggle:backup +usual:postgres.standbys=1
+                       lose-secret lose-secret"#;
     mongodb_offers_no_undo_to_old_data_whose_volume_is_lost:
         "mongodb", "start restore:0 usual:mongodb.members=3 lose-volume:0 undo";
     mongodb_archives_right_after_the_loss_of_its_keys:

@@ -8,6 +8,10 @@
 //! If `<tier>-auth` is deleted, the clients' password is read from `<tier>-binding` and all others
 //! are generated again. The pod template holds the fingerprint of the credentials, so the pods
 //! restart and set the new ones.
+//!
+//! A kubelet keeps an immutable Secret as long as one of its pods refers to it, also after it was deleted and
+//! created again. Of two nodes on one machine, each would restart with the old passwords that the other has kept
+//! there. So after such a loss the pods read `<tier>-auth-copy`, which is not immutable.
 
 use std::collections::BTreeMap;
 
@@ -55,17 +59,44 @@ impl Credentials {
         fingerprint(&json!(self.0))
     }
 
-    /// The Secret `<tier>-auth`. `files` are further entries that contain credentials.
-    pub(crate) fn auth(&self, tier: &Tier, files: BTreeMap<&'static str, String>) -> Secret {
-        let values = self.0.clone().into_iter().chain(files);
+    /// The Secrets of a tier whose pods read [`secret_of_pods`]. The copy comes first, because only its existence
+    /// tells later passes of the loss.
+    pub(crate) fn secrets(&self, tier: &Tier, observed: &Observed) -> Vec<Object> {
+        let copy = needs_copy(tier, observed).then(|| Secret {
+            metadata: tier.metadata(tier.auth_copy()),
+            immutable: None,
+            ..self.auth(tier)
+        });
+        copy.into_iter()
+            .chain([self.auth(tier)])
+            .map(Object::from)
+            .collect()
+    }
+
+    /// The Secret `<tier>-auth`.
+    pub(crate) fn auth(&self, tier: &Tier) -> Secret {
         Secret {
             metadata: tier.metadata_beside_data(tier.auth_secret()),
             immutable: Some(true),
             type_: Some("Opaque".to_owned()),
-            data: Some(bytes(values)),
+            data: Some(bytes(self.0.clone())),
             ..Secret::default()
         }
     }
+}
+
+/// Name of the Secret from which pods get the credentials.
+pub(crate) fn secret_of_pods(tier: &Tier, observed: &Observed) -> String {
+    if needs_copy(tier, observed) {
+        tier.auth_copy()
+    } else {
+        tier.auth_secret()
+    }
+}
+
+fn needs_copy(tier: &Tier, observed: &Observed) -> bool {
+    let is_lost = secret(&tier.auth_secret(), observed).is_none() && !observed.pods.is_empty();
+    is_lost || secret(&tier.auth_copy(), observed).is_some()
 }
 
 /// The Secret `<tier>-binding`, as the Service Binding for Kubernetes specification 1.1 defines it:
@@ -121,7 +152,7 @@ pub(crate) fn generate(entropy: &Entropy, tier: &Tier, key: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+    use k8s_openapi::{api::core::v1::Pod, apimachinery::pkg::apis::meta::v1::ObjectMeta};
     use orlop_crds::tier::DeletionPolicy;
 
     use super::*;
@@ -167,9 +198,9 @@ mod tests {
     fn existing_credentials_are_kept() {
         let tier = tier(DeletionPolicy::Keep);
         let first = Credentials::of(&tier, &WANTED, &observed(1, Vec::new()));
-        let auth = first.auth(&tier, BTreeMap::new());
+        let auth = first.auth(&tier);
         let second = Credentials::of(&tier, &WANTED, &observed(2, vec![auth.clone()]));
-        assert_eq!(second.auth(&tier, BTreeMap::new()), auth);
+        assert_eq!(second.auth(&tier), auth);
         assert_eq!(second.fingerprint(), first.fingerprint());
     }
 
@@ -185,6 +216,22 @@ mod tests {
     }
 
     #[test]
+    fn pods_read_a_copy_once_the_secret_was_lost_while_they_ran() {
+        let (tier, mut observed) = (tier(DeletionPolicy::Keep), observed(1, Vec::new()));
+        for name in ["broker-auth", "broker-auth-copy"] {
+            observed.children.clear();
+            assert_eq!(secret_of_pods(&tier, &observed), name);
+            observed.children =
+                Credentials::of(&tier, &WANTED, &observed).secrets(&tier, &observed);
+            observed.pods = vec![Pod::default()];
+            assert_eq!(secret_of_pods(&tier, &observed), name);
+        }
+        let [auth, copy] =
+            ["broker-auth", "broker-auth-copy"].map(|name| secret(name, &observed).unwrap());
+        assert_eq!((&copy.data, copy.immutable), (&auth.data, None));
+    }
+
+    #[test]
     fn credentials_outlive_the_tier_unless_its_data_is_deleted() {
         for (deletion, is_owned) in [
             (DeletionPolicy::Keep, false),
@@ -192,7 +239,7 @@ mod tests {
         ] {
             let tier = tier(deletion);
             let credentials = Credentials::of(&tier, &WANTED, &observed(1, Vec::new()));
-            let auth = credentials.auth(&tier, BTreeMap::new());
+            let auth = credentials.auth(&tier);
             assert_eq!(auth.metadata.owner_references.is_some(), is_owned);
             assert!(
                 published(&credentials, &tier)

@@ -20,7 +20,7 @@ use orlop_crds::{
     tier::{DeletionPolicy, VolumeHistory},
 };
 
-pub(crate) use credentials::{Credential, Credentials, binding};
+pub(crate) use credentials::{Credential, Credentials, binding, secret_of_pods};
 pub(crate) use lost_volumes::was_empty_after;
 pub(crate) use rendering::{Rendering, all_crash, choose, needs_image, older_default};
 pub(crate) use services::{headless, service};
@@ -99,6 +99,11 @@ impl Tier {
     /// Name of the Secret with all its [credentials].
     pub(crate) fn auth_secret(&self) -> String {
         self.object_name("auth")
+    }
+
+    /// Name of the copy that its pods read after that Secret was lost.
+    pub(crate) fn auth_copy(&self) -> String {
+        self.object_name("auth-copy")
     }
 
     /// Name of the Secret with the credentials of its clients.

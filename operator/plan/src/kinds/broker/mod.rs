@@ -48,6 +48,7 @@ impl Reconcile for BrokerTier {
 
     fn unwatched(broker: &ValidatedBroker, observed: &Observed) -> Vec<ObjectName> {
         let mut secrets = secrets_of_clients(&broker.tier.name);
+        secrets.push(broker.tier.auth_copy());
         match (&broker.hosting, &broker.engine) {
             (Hosting::External { secret }, _) => secrets.push(secret.clone()),
             (Hosting::Own(_), Engine::RabbitMq(_)) => {

@@ -116,7 +116,7 @@ pub(super) fn objects(
     let CacheCredentials(all) = credentials;
     let leads_to_proxy = cache.proxy.iter().any(|it| proxy::serves(it, observed));
     let mut objects: Vec<Object> = vec![
-        all.auth(&cache.tier, BTreeMap::new()).into(),
+        all.auth(&cache.tier).into(),
         access(cache, credentials).into(),
         binding(cache, all, certificate).into(),
         config_map(cache).into(),

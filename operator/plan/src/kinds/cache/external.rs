@@ -1,7 +1,5 @@
 //! A cache that runs elsewhere. Its binding is a copy of the user's Secret, or leads to a proxy.
 
-use std::collections::BTreeMap;
-
 use jiff::Timestamp;
 use orlop_contract::{
     cache::{DIRECT_AUTHORITY, DIRECT_URI, SCHEMES},
@@ -96,7 +94,7 @@ pub(super) fn plan(
                 .filter(|(key, _)| key.starts_with("direct-"))
                 .map(|(key, value)| (*key, value.clone())),
         );
-        objects.push(credentials.auth(tier, BTreeMap::new()).into());
+        objects.push(credentials.auth(tier).into());
         objects.push(build::service(tier, true).into());
         objects.extend(proxy::objects(
             proxy,

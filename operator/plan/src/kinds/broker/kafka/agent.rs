@@ -31,9 +31,7 @@ pub(crate) fn name(broker: &str) -> String {
 
 /// `config` changes with the credentials, which a pod reads at its start.
 ///
-/// The token has a Secret of its own. A kubelet keeps an immutable Secret as long as one of its pods refers to
-/// it, also after it was deleted and created again. So an agent that still runs would give a restarted node the
-/// old passwords of `<broker>-auth`.
+/// The token has a Secret of its own, which is not immutable. So no kubelet [keeps an old one](credentials).
 pub(super) fn objects(
     broker: &ValidatedBroker,
     image: &str,

@@ -12,7 +12,6 @@ use sha2::{Digest as _, Sha256};
 
 use crate::{
     Object, Observed,
-    kinds::broker::auth_name,
     kube::pods::{from_secret, variable},
     names,
     tier::{self, Credentials, DataNodes, Mounted, external::Entries, nodes::Nodes},
@@ -147,7 +146,7 @@ pub(super) fn stateful_sets(
     credentials: &Credentials,
     observed: &Observed,
 ) -> Vec<StatefulSet> {
-    let (tier, auth) = (&nodes.tier, auth_name(&nodes.tier.name));
+    let (tier, auth) = (&nodes.tier, tier::secret_of_pods(&nodes.tier, observed));
     // It is no secret, and it must outlive the Secrets.
     let id = Sha256::digest(format!("{}/{}", tier.namespace, tier.name));
     let node = |index: u8| DataNodes {

@@ -168,10 +168,8 @@ fn writes(
         let all = observed.children.iter().map(Object::name);
         return Writes::new(Vec::new(), all, pass.recorded, observed);
     };
-    let mut objects = vec![
-        credentials.auth(tier, BTreeMap::new()).into(),
-        tier::binding(tier, entries.clone()).into(),
-    ];
+    let mut objects = credentials.secrets(tier, observed);
+    objects.push(tier::binding(tier, entries.clone()).into());
     if let Some(nodes) = nodes {
         objects.extend(build::objects(nodes, credentials, observed));
         objects.extend(replication.map(|it| {

@@ -112,11 +112,8 @@ impl Builder<'_> {
             data: Some(files.clone()),
             ..ConfigMap::default()
         };
-        let mut objects = vec![
-            self.credentials.auth(tier, BTreeMap::new()).into(),
-            self.definitions().into(),
-            self.binding().into(),
-        ];
+        let mut objects = self.credentials.secrets(tier, self.observed);
+        objects.extend([self.definitions().into(), self.binding().into()]);
         objects.extend((0..members.min(2)).map(|index| config_map(index).into()));
         objects.push(tier::headless(tier, None, &PORTS).into());
         objects.push(tier::service(tier, tier.name.clone(), None, &PORTS).into());
@@ -180,7 +177,7 @@ impl Builder<'_> {
         let definitions = self.nodes.tier.object_name("definitions");
         let on_ipv6 = self.observed.cluster.is_ipv6.then(on_ipv6);
         DataNodes {
-            env: [env(self.nodes), on_ipv6.unwrap_or_default()].concat(),
+            env: [env(self.nodes, self.observed), on_ipv6.unwrap_or_default()].concat(),
             data_path: DATA_PATH,
             mounted: vec![
                 Mounted::config_map(self.config_name(index), CONFIG_PATH),
@@ -242,7 +239,7 @@ fn on_ipv6() -> Vec<EnvVar> {
     ]
 }
 
-fn env(nodes: &Nodes) -> Vec<EnvVar> {
+fn env(nodes: &Nodes, observed: &Observed) -> Vec<EnvVar> {
     let tier = &nodes.tier;
     let domain = tier.host(&tier.object_name("nodes"), &nodes.cluster_domain);
     vec![
@@ -250,7 +247,12 @@ fn env(nodes: &Nodes) -> Vec<EnvVar> {
         // The directory of the data contains this name, so it must not depend on the pod's address.
         variable("RABBITMQ_NODENAME", format!("rabbit@$(POD_NAME).{domain}")),
         variable("RABBITMQ_USE_LONGNAME", "true"),
-        from_secret("RABBITMQ_ERLANG_COOKIE", &tier.auth_secret(), COOKIE, true),
+        from_secret(
+            "RABBITMQ_ERLANG_COOKIE",
+            &tier::secret_of_pods(tier, observed),
+            COOKIE,
+            true,
+        ),
         variable("RABBITMQ_CONFIG_FILE", format!("{CONFIG_PATH}/{CONF}")),
         variable(
             "RABBITMQ_ADVANCED_CONFIG_FILE",

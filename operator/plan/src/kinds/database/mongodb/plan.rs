@@ -1,7 +1,5 @@
 //! The plan for a MongoDB that Orlop runs.
 
-use std::collections::BTreeMap;
-
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use orlop_crds::{DatabaseTierStatus, Reason, RootCause, database_tier::RestoreStep};
@@ -138,7 +136,7 @@ fn before_nodes(pass: &Pass<'_>, status: &mut DatabaseTierStatus) -> Desired {
         .as_ref()
         .and_then(|it| binding::endpoint(it.get(binding::URI)?));
     let mut objects = vec![
-        pass.credentials.auth(tier, BTreeMap::new()).into(),
+        pass.credentials.auth(tier).into(),
         pass.keys.secret(tier).into(),
     ];
     objects.extend(entries.map(|it| tier::binding(tier, it).into()));

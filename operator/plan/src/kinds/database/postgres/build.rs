@@ -1,7 +1,5 @@
 //! Builds the nodes of a database, their configuration and their Services.
 
-use std::collections::BTreeMap;
-
 use k8s_openapi::{
     api::{
         apps::v1::StatefulSet,
@@ -27,7 +25,9 @@ use crate::{
     Object,
     kinds::database::{agent, keys::Keys},
     kube::{labels, pods, stable},
-    tier::{Credential, Credentials, DataNodes, Mounted, Rendering, headless, service},
+    tier::{
+        Credential, Credentials, DataNodes, Mounted, Rendering, headless, secret_of_pods, service,
+    },
 };
 
 /// Suffixes of the object names.
@@ -78,7 +78,7 @@ impl<'a> Builder<'a> {
             data: Some(settings::files(postgres, &size, start)),
             ..ConfigMap::default()
         };
-        let mut objects = vec![self.credentials.auth(tier, BTreeMap::new()).into()];
+        let mut objects = self.credentials.secrets(tier, observed);
         if !start.has_agent {
             objects.push(entry_point::statements(tier, &self.credentials, start.rendering).into());
         }
@@ -142,7 +142,7 @@ impl<'a> Builder<'a> {
             shared_memory: (rendering != Rendering::V1).then_some(shared_memory),
             mounted: vec![
                 Mounted::config_map(tier.object_name(CONFIG), CONFIG_DIR),
-                Mounted::secret(tier.auth_secret(), AUTH_DIR),
+                Mounted::secret(secret_of_pods(tier, observed), AUTH_DIR),
             ],
             config: if runner.start.has_agent {
                 self.keys.fingerprint(&config)

@@ -41,6 +41,7 @@ pub(super) fn unwatched(pass: Pass<'_>) -> Vec<ObjectName> {
     let own = [
         pass.tier.object_name(entry_point::STATEMENTS),
         pass.names().keys(),
+        pass.tier.auth_copy(),
     ];
     let stores = pass.postgres.backup.iter().map(|backup| &backup.store);
     let mut all = ObjectName::secrets(own.into_iter().chain(stores.flat_map(server::secrets)));
