@@ -293,6 +293,21 @@ fn writes_that_fail_on_a_full_volume_or_for_lack_of_memory_are_reported() {
 }
 
 #[test]
+fn a_shard_is_not_lost_during_the_first_minute_of_its_pods() {
+    let mut simulation = Simulation::complete();
+    for pod in &mut simulation.observed.pods {
+        pod.metadata.creation_timestamp = Some(simulation.now.into());
+    }
+    for reason in [Reason::Starting, Reason::ShardLost] {
+        let mut reading = complete();
+        reading.nodes.retain(|pod, _| !pod.starts_with("cache-0-"));
+        simulation.answers(reading);
+        assert_eq!(simulation.next_ready().0, reason);
+        simulation.now += jiff::SignedDuration::from_mins(1);
+    }
+}
+
+#[test]
 fn more_memory_for_an_existing_volume_is_a_warning() {
     let mut simulation = Simulation::complete();
     simulation.tier.spec.valkey.as_mut().unwrap().memory = Some(Quantity::new("4Gi"));

@@ -1,6 +1,6 @@
 //! Status of a cache: its state, its root cause and its nodes.
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
 use orlop_contract::cache::Conflict;
 use orlop_crds::{
@@ -9,7 +9,7 @@ use orlop_crds::{
 };
 
 use super::{
-    build,
+    CacheCause, build,
     config::PORT,
     conflicts,
     progress::{NodeState, Progress},
@@ -23,6 +23,9 @@ use crate::{
     kube::pod_status,
     protocols::valkey::shape::{Formation, Size},
 };
+
+/// Time in which the node in a new pod usually answers.
+const START_TIME: SignedDuration = SignedDuration::from_mins(1);
 
 /// State of a cache in one pass.
 pub(super) struct View<'a> {
@@ -113,13 +116,17 @@ impl View<'_> {
             .or_else(|| {
                 let of_sentinels = sentinels::cause(self.cache, self.observed, self.now);
                 let is_theirs =
-                    step.is_some_and(|it| it.cause == Some(super::CacheCause::SentinelsMissing));
+                    step.is_some_and(|it| it.cause == Some(CacheCause::SentinelsMissing));
                 of_sentinels.filter(|it| is_theirs && it.reason != Reason::Progressing)
             });
         if let Some(cause) = of_pods {
             return Some(self.cache.volumes.explain(cause, self.observed).into());
         }
         if let Some((step, cause)) = step.and_then(|step| Some((step, step.cause.as_ref()?))) {
+            if self.may_end_with_start(cause) {
+                let detail = "a shard waits for nodes that are starting";
+                return Some(self.cache.tier.cause(Reason::Starting, detail).into());
+            }
             let formation = step.formation.as_ref();
             let formed = formation.is_some_and(|formation| formation.formed);
             let reason = match cause.reason(formed) {
@@ -143,6 +150,22 @@ impl View<'_> {
                 .cause(Reason::Starting, "the nodes are starting");
             cause.into()
         })
+    }
+
+    /// Whether the primary of a shard may be among the nodes that are just starting. A replica often starts some
+    /// seconds earlier, and nobody should be told to give up writes then.
+    fn may_end_with_start(&self, cause: &CacheCause) -> bool {
+        use CacheCause::{NoMajority, OwnersMissing, PromotionNeeded, ShardDown};
+        let is_starting = |pod: &Pod| {
+            let role = || self.progress?.nodes.get(pod.metadata.name.as_ref()?)?.role;
+            let created = pod.metadata.creation_timestamp.as_ref();
+            role().is_none()
+                && created.is_some_and(|time| self.now.duration_since(time.0) < START_TIME)
+        };
+        matches!(
+            cause,
+            NoMajority { .. } | OwnersMissing | PromotionNeeded { .. } | ShardDown { .. }
+        ) && self.node_pods().into_iter().any(is_starting)
     }
 
     fn size(&self) -> Size {
