@@ -164,9 +164,10 @@ impl Log {
         let directories = list(&catalog.directory).await?;
         let mut stored = BTreeMap::new();
         let first = backup.start.segment();
+        let timelines = backup.timeline..=line.timeline;
         let is_needed = |directory: &&String| {
             let last = Segment::parse(&format!("{directory}000000FF"));
-            last.is_some_and(|last| last.number >= first && last.timeline <= line.timeline)
+            last.is_some_and(|last| last.number >= first && timelines.contains(&last.timeline))
         };
         for directory in directories.iter().filter(is_needed) {
             let directory = format!("{}/{directory}", catalog.directory);
