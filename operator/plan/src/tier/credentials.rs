@@ -15,7 +15,10 @@
 
 use std::collections::BTreeMap;
 
-use k8s_openapi::{ByteString, api::core::v1::Secret};
+use k8s_openapi::{
+    ByteString,
+    api::{apps::v1::StatefulSet, core::v1::Secret},
+};
 use serde_json::json;
 
 use super::Tier;
@@ -59,8 +62,8 @@ impl Credentials {
         fingerprint(&json!(self.0))
     }
 
-    /// The Secrets of a tier whose pods read [`secret_of_pods`]. The copy comes first, because only its existence
-    /// tells later passes of the loss.
+    /// The Secrets of a tier whose pods read [`secret_of_pods`]. The copy comes first, because it tells later
+    /// passes of the loss until a node has restarted.
     pub(crate) fn secrets(&self, tier: &Tier, observed: &Observed) -> Vec<Object> {
         let copy = needs_copy(tier, observed).then(|| Secret {
             metadata: tier.metadata(tier.auth_copy()),
@@ -96,7 +99,27 @@ pub(crate) fn secret_of_pods(tier: &Tier, observed: &Observed) -> String {
 
 fn needs_copy(tier: &Tier, observed: &Observed) -> bool {
     let is_lost = secret(&tier.auth_secret(), observed).is_none() && !observed.pods.is_empty();
-    is_lost || secret(&tier.auth_copy(), observed).is_some()
+    let copy = tier.auth_copy();
+    // A copy that was deleted returns, so that no node restarts.
+    is_lost
+        || secret(&copy, observed).is_some()
+        || observed.stateful_sets().any(|set| reads(set, &copy))
+}
+
+fn reads(set: &StatefulSet, secret: &str) -> bool {
+    let pod = set
+        .spec
+        .as_ref()
+        .and_then(|spec| spec.template.spec.as_ref());
+    let volumes = pod.iter().flat_map(|pod| &pod.volumes).flatten();
+    let mounted = volumes.filter_map(|volume| volume.secret.as_ref()?.secret_name.as_ref());
+    let containers = pod.iter().flat_map(|pod| &pod.containers);
+    let variables = containers.flat_map(|container| &container.env).flatten();
+    let keys =
+        variables.filter_map(|variable| variable.value_from.as_ref()?.secret_key_ref.as_ref());
+    mounted
+        .chain(keys.map(|key| &key.name))
+        .any(|name| name == secret)
 }
 
 /// The Secret `<tier>-binding`, as the Service Binding for Kubernetes specification 1.1 defines it:

@@ -207,6 +207,7 @@ fn users_keep_their_password_when_the_credentials_are_deleted_and_the_node_resta
         .map(|it| it.target().to_string())
         .collect();
     let expected = [
+        "Secret/hold-auth-copy",
         "Secret/hold-auth",
         "Secret/hold-definitions",
         "StatefulSet/hold",

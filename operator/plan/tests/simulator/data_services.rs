@@ -61,6 +61,33 @@ fn replace_owner(begin: &Simulation, kind: Kind) -> Result<(), Violation> {
 }
 
 #[test]
+fn lost_credentials_return_each_time_and_their_lost_copy_restarts_no_pod() {
+    let secrets = Resource::Of(Kind::Secret);
+    let kinds = manifests::data_kinds().into_iter();
+    // The nodes of a cache read another Secret.
+    for (kind, spec) in kinds.filter(|(kind, _)| *kind != Kind::CacheTier) {
+        let mut simulation = Simulation::new(1, 1, 100);
+        create(&mut simulation, kind, &spec);
+        let begin = snapshot(&simulation.api);
+        for (part, restarts) in [("auth", true), ("auth", true), ("auth-copy", false)] {
+            let (name, before) = (format!("{STANDALONE}-{part}"), simulation.clone());
+            simulation.api.remove(secrets, &name);
+            simulation.settle();
+            assert!(
+                simulation.api.get(secrets, &name).is_some(),
+                "{kind}: {name}"
+            );
+            assert_eq!(
+                pods(&simulation) != pods(&before),
+                restarts,
+                "{kind}: {name}"
+            );
+            assert_eq!(difference(&snapshot(&simulation.api), &begin), None);
+        }
+    }
+}
+
+#[test]
 fn a_deleted_data_service_leaves_only_what_its_policy_keeps() {
     for (kind, spec) in manifests::data_kinds() {
         for policy in ["Keep", "Delete"] {

@@ -21,6 +21,9 @@ const TIMES: [&str; 6] = [
     "observedGeneration",
 ];
 
+/// End of the name of the Secret that pods read after the loss of their credentials. It counts as the original.
+pub(crate) const AUTH_COPY: &str = "-auth-copy";
+
 /// Specs of all objects, and the status of Orlop's own kinds, by kind and name.
 ///
 /// These parts are left out: UIDs, versions, times and generations; objects that Kubernetes'
@@ -50,7 +53,10 @@ pub(crate) fn snapshot(api: &ApiServer) -> BTreeMap<String, Value> {
         body.secret().is_some() && owner.is_some_and(|owner| !uids.contains_key(owner))
     };
     let is_compared = |body: &&Body| {
-        !reported.contains(&body.resource()) && !is_inactive_revision(api, body) && !is_left(body)
+        !reported.contains(&body.resource())
+            && !is_inactive_revision(api, body)
+            && !is_left(body)
+            && !body.name().ends_with(AUTH_COPY)
     };
     let objects = api.all().map(|stored| &stored.body).filter(is_compared);
     objects
@@ -181,6 +187,9 @@ fn remove_history(status: &mut Value) {
 /// random credentials, and the owner in the labels of pods, which can be an earlier one.
 fn remove_equivalent_fields(value: &mut Value) {
     match value {
+        Value::String(text) if text.ends_with(AUTH_COPY) => {
+            *text = text.replace(AUTH_COPY, "-auth");
+        }
         Value::Array(items) => items.iter_mut().for_each(remove_equivalent_fields),
         Value::Object(fields) => {
             fields.remove("restartPolicy");

@@ -66,6 +66,10 @@ fn template(body: &Body) -> PodTemplateSpec {
 /// A stored password never changes, since the data service and its clients use it.
 pub(super) fn keeps_stored_passwords(write: &AppliedWrite<'_>, applied: &Object) -> RuleResult {
     let ObjectName { kind, name } = applied.name();
+    if name.ends_with(crate::snapshot::AUTH_COPY) {
+        // It follows the original, which a user may delete a second time.
+        return Ok(());
+    }
     let after = write.api.get(Resource::Of(kind), &name);
     let data = |body: &Body| body.secret().and_then(|secret| secret.data.clone());
     let before = write.before.as_ref().and_then(|stored| data(&stored.body));
