@@ -4,7 +4,7 @@
 //! that allows 1 MiB can have a record of 5 MiB, and refuses its plain copy. Such a copy is sent again with
 //! gzip, which all clients can read. The others stay plain, because some hosted services allow no compression.
 
-use std::{sync::OnceLock, time::Duration};
+use std::time::Duration;
 
 use rdkafka::{
     ClientConfig, Message as _,
@@ -12,6 +12,7 @@ use rdkafka::{
     message::{Header, OwnedHeaders, OwnedMessage},
     producer::FutureRecord,
 };
+use tokio::sync::OnceCell;
 
 use crate::client::{Cluster, LastError, Producer, headers};
 
@@ -24,7 +25,7 @@ const UNCOMPRESSED_BYTES_MAX: &str = "1000000000";
 pub(crate) struct Copier {
     plain: Producer,
     /// Created at its first use, because it is rarely needed and has its own threads and connections.
-    compressing: OnceLock<KafkaResult<Producer>>,
+    compressing: OnceCell<Producer>,
     compressing_config: ClientConfig,
 }
 
@@ -39,7 +40,7 @@ impl Copier {
             .set("message.max.bytes", UNCOMPRESSED_BYTES_MAX);
         Ok(Self {
             plain,
-            compressing: OnceLock::new(),
+            compressing: OnceCell::new(),
             compressing_config: config,
         })
     }
@@ -78,15 +79,11 @@ impl Copier {
         if !is_too_large(&sent) {
             return sent;
         }
-        let create = || {
+        let create = async || {
             self.compressing_config
                 .create_with_context(LastError::default())
         };
-        let compressing = self
-            .compressing
-            .get_or_init(create)
-            .as_ref()
-            .map_err(Clone::clone)?;
+        let compressing = self.compressing.get_or_try_init(create).await?;
         send(compressing, record, topic, headers).await
     }
 }

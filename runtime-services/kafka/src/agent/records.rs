@@ -61,10 +61,11 @@ impl Agent {
             Purpose::Requeue { to, groups } => {
                 let results = self.runtime.block_on(self.requeue(&taken, to, groups))?;
                 // Also after a failure, because the next call would repeat these.
-                self.delete(topic, copied_oldest(&taken, &results))?;
+                let deleted = self.delete(topic, deletable(&taken, &results));
                 for copy in results {
                     too_large += u32::from(copy? == Copied::AsDeadLetter);
                 }
+                deleted?;
             }
             Purpose::Delete => self.delete(topic, &taken)?,
         }
@@ -158,7 +159,7 @@ impl Agent {
 }
 
 /// The records of each partition until the first one without a copy, which must not be deleted.
-fn copied_oldest<'a>(
+fn deletable<'a>(
     records: &'a [OwnedMessage],
     results: &[KafkaResult<Copied>],
 ) -> Vec<&'a OwnedMessage> {
@@ -219,7 +220,7 @@ mod tests {
             Ok(Copied::AsJob),
             Ok(Copied::AsDeadLetter),
         ];
-        let deleted = copied_oldest(&records, &results).into_iter();
+        let deleted = deletable(&records, &results).into_iter();
         let deleted: Vec<_> = deleted
             .map(|record| (record.partition(), record.offset()))
             .collect();
