@@ -308,6 +308,22 @@ fn a_shard_is_not_lost_during_the_first_minute_of_its_pods() {
 }
 
 #[test]
+fn a_new_pod_of_another_shard_does_not_hide_a_lost_shard() {
+    let (mut simulation, mut reading) = (Simulation::complete(), complete());
+    let new = simulation
+        .observed
+        .pods
+        .iter_mut()
+        .find(|pod| pod.metadata.name.as_deref() == Some("cache-1-1"));
+    new.unwrap().metadata.creation_timestamp = Some(simulation.now.into());
+    reading
+        .nodes
+        .retain(|pod, _| !pod.starts_with("cache-0-") && pod != "cache-1-1");
+    simulation.answers(reading);
+    assert_eq!(simulation.next_ready().0, Reason::ShardLost);
+}
+
+#[test]
 fn more_memory_for_an_existing_volume_is_a_warning() {
     let mut simulation = Simulation::complete();
     simulation.tier.spec.valkey.as_mut().unwrap().memory = Some(Quantity::new("4Gi"));

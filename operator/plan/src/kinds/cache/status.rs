@@ -123,7 +123,7 @@ impl View<'_> {
             return Some(self.cache.volumes.explain(cause, self.observed).into());
         }
         if let Some((step, cause)) = step.and_then(|step| Some((step, step.cause.as_ref()?))) {
-            if self.may_end_with_start(cause) {
+            if self.primary_may_be_starting(cause) {
                 let detail = "a shard waits for nodes that are starting";
                 return Some(self.cache.tier.cause(Reason::Starting, detail).into());
             }
@@ -154,18 +154,25 @@ impl View<'_> {
 
     /// Whether the primary of a shard may be among the nodes that are just starting. A replica often starts some
     /// seconds earlier, and nobody should be told to give up writes then.
-    fn may_end_with_start(&self, cause: &CacheCause) -> bool {
-        use CacheCause::{NoMajority, OwnersMissing, PromotionNeeded, ShardDown};
+    fn primary_may_be_starting(&self, cause: &CacheCause) -> bool {
+        let is_concerned = |of_node: u16| match cause {
+            CacheCause::PromotionNeeded { shard, .. } | CacheCause::ShardDown { shard, .. } => {
+                *shard == of_node
+            }
+            CacheCause::NoMajority { .. } | CacheCause::OwnersMissing => true,
+            _ => false,
+        };
         let is_starting = |pod: &Pod| {
             let role = || self.progress?.nodes.get(pod.metadata.name.as_ref()?)?.role;
             let created = pod.metadata.creation_timestamp.as_ref();
             role().is_none()
                 && created.is_some_and(|time| self.now.duration_since(time.0) < START_TIME)
         };
-        matches!(
-            cause,
-            NoMajority { .. } | OwnersMissing | PromotionNeeded { .. } | ShardDown { .. }
-        ) && self.node_pods().into_iter().any(is_starting)
+        self.size()
+            .positions()
+            .filter(|(shard, _)| is_concerned(*shard))
+            .filter_map(|(shard, index)| self.observed.pod(&self.cache.shape.pod(shard, index)))
+            .any(is_starting)
     }
 
     fn size(&self) -> Size {
