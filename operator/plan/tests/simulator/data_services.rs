@@ -83,6 +83,11 @@ fn lost_credentials_return_each_time_and_their_lost_copy_restarts_no_pod() {
                 "{kind}: {name}"
             );
             assert_eq!(difference(&snapshot(&simulation.api), &begin), None);
+            let [original, copy] = ["auth", "auth-copy"].map(|part| {
+                let stored = simulation.api.get(secrets, &format!("{STANDALONE}-{part}"));
+                stored.unwrap().body.secret().unwrap().data.clone()
+            });
+            assert_eq!(copy, original, "{kind}: {name}");
         }
     }
 }

@@ -48,13 +48,15 @@ impl Reconcile for BrokerTier {
 
     fn unwatched(broker: &ValidatedBroker, observed: &Observed) -> Vec<ObjectName> {
         let mut secrets = secrets_of_clients(&broker.tier.name);
-        secrets.push(broker.tier.auth_copy());
         match (&broker.hosting, &broker.engine) {
             (Hosting::External { secret }, _) => secrets.push(secret.clone()),
             (Hosting::Own(_), Engine::RabbitMq(_)) => {
-                secrets.push(broker.tier.object_name("definitions"));
+                secrets.extend([
+                    broker.tier.auth_copy(),
+                    broker.tier.object_name("definitions"),
+                ]);
             }
-            (Hosting::Own(_), Engine::Kafka(_)) => (),
+            (Hosting::Own(_), Engine::Kafka(_)) => secrets.push(broker.tier.auth_copy()),
         }
         if matches!(broker.engine, Engine::Kafka(_)) {
             secrets.push(kafka::agent::name(&broker.tier.name));
