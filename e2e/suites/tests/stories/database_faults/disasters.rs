@@ -1,8 +1,9 @@
 //! The ways back that `docs/guides/databases.md` describes for lost pods, ConfigMaps and volumes.
 
 use anyhow::{Context as _, Result, ensure};
+use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
-use orlop_contract::postgres::STANDBY;
+use orlop_contract::postgres::{DATA_DIR, STANDBY};
 use orlop_crds::{CommonStatus as _, ConditionType, restore::RestorePhase::Succeeded};
 use orlop_suites::{
     WAIT_MAX,
@@ -10,7 +11,7 @@ use orlop_suites::{
         Database,
         small::{FILL, backup, manifest, start},
     },
-    eventually, in_namespace, wait_for_reason, with,
+    eventually, in_namespace, process, wait_for_reason, with,
 };
 use serde_json::json;
 
@@ -62,17 +63,22 @@ async fn a_standby_keeps_its_data_at_the_first_restart_after_the_loss_of_the_con
             Ok(standby)
         })
         .await?;
+        let mark = async || {
+            let root = process::root(&namespace.api::<Pod>().get(&standby).await?)?;
+            anyhow::Ok(
+                root.join(DATA_DIR.trim_start_matches('/'))
+                    .join("only-on-the-standby"),
+            )
+        };
+        std::fs::write(mark().await?, "")?;
         delete(&database, &["pod", &standby]).await?;
-        let log = eventually(WAIT_MAX, "the standby follows again", async || {
+        eventually(WAIT_MAX, "the standby follows again", async || {
             let log = namespace.kubectl(&format!("logs {standby}")).await?;
             ensure!(log.contains("started streaming WAL"), "not yet");
-            Ok(log)
+            Ok(())
         })
         .await?;
-        ensure!(
-            !log.contains("bootstrap from leader"),
-            "it has a new copy: {log}"
-        );
+        ensure!(mark().await?.try_exists()?, "it has a new copy");
         ledger
             .verify(&database.access("uri").await?)
             .await
