@@ -22,6 +22,14 @@ pub(crate) fn is_ready(pod: &Pod) -> bool {
     pod_condition(pod, "Ready").is_some_and(|(status, _, _)| status == "True")
 }
 
+/// When a pod that is not ready has started, or was last ready.
+pub(crate) fn unready_since(pod: &Pod) -> Option<Timestamp> {
+    let mut conditions = pod.status.as_ref()?.conditions.iter().flatten();
+    let unready =
+        conditions.find(|condition| condition.type_ == "Ready" && condition.status != "True")?;
+    Some(unready.last_transition_time.as_ref()?.0)
+}
+
 /// Whether the pod has a node.
 pub(crate) fn is_scheduled(pod: &Pod) -> bool {
     pod_condition(pod, "PodScheduled").is_some_and(|(status, _, _)| status == "True")

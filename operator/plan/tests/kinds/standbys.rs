@@ -113,9 +113,15 @@ impl Nodes {
                 "True"
             };
             let labels = self.template(node)?["metadata"]["labels"].take();
+            let mut pods = self.simulation.observed.pods.iter();
+            let before = json!(pods.find(|pod| pod.metadata.name == Some(NAMES.pod(node))));
+            let mut condition = before["status"]["conditions"][0].clone();
+            if condition["status"] != ready {
+                condition = json!({"type": "Ready", "status": ready, "lastTransitionTime": self.simulation.now});
+            }
             let pod = json!({
                 "metadata": {"name": NAMES.pod(node), "labels": labels},
-                "status": {"conditions": [{"type": "Ready", "status": ready}]},
+                "status": {"conditions": [condition]},
             });
             Some(serde_json::from_value(pod).unwrap())
         };

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use orlop_contract::postgres::{Content, DataVersion, FIRST_NODE};
 use orlop_crds::{Fix, database_tier::RestoreStep};
 
-use super::{Names, pass::Pass, patroni::State, restoring::Stage, runner::Runner};
+use super::{Names, pass::Pass, patroni::State, runner::Runner, stage::Stage};
 use crate::{
     ObjectName,
     kube::{labels, metadata},

@@ -21,6 +21,7 @@ mod restoring;
 mod runner;
 mod settings;
 mod shared_parameters;
+mod stage;
 mod status;
 mod validate;
 

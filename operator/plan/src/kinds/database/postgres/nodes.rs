@@ -7,12 +7,7 @@ use std::collections::BTreeSet;
 
 use orlop_contract::postgres::Content;
 
-use super::{
-    first_node::FirstNode,
-    pass::Pass,
-    patroni::State,
-    restoring::{self, Stage},
-};
+use super::{first_node::FirstNode, pass::Pass, patroni::State, stage::Stage};
 use crate::{kube::restarts::Restarts, protocols::agents::AgentsReading};
 
 #[derive(Clone, Debug)]
@@ -51,7 +46,7 @@ impl Layout {
         }
         // A standby copies its data from a primary that runs with Patroni.
         let may_start = |node: &u8| state.writer.is_some() || pass.stateful_set(*node).is_some();
-        let wanted = (1..=standbys).chain(restoring::node_of_next_undo(pass));
+        let wanted = pass.wanted();
         nodes.extend(wanted.clone().filter(may_start));
         if leader.is_none_or(|leader| leader > standbys) {
             nodes.extend(pass.existing());

@@ -5,11 +5,15 @@ use k8s_openapi::api::{
     core::v1::{Pod, PodSpec},
 };
 use orlop_contract::postgres::SCOPE_LABEL;
+use orlop_crds::Restore;
 
 use super::{Names, validate::ValidatedPostgres};
 use crate::{
     Observed,
-    kinds::database::{agent::Agent, backup::Backups},
+    kinds::database::{
+        agent::Agent,
+        backup::{Backups, restores},
+    },
     kube::{metadata, pod_status},
     tier::Tier,
 };
@@ -90,6 +94,19 @@ impl<'a> Pass<'a> {
                 .and_then(|spec| spec.template.metadata.as_ref());
             pod.is_none_or(|pod| metadata::label(pod, SCOPE_LABEL).is_none())
         })
+    }
+
+    /// The nodes of the spec, and a removed standby that has the data for the next undo.
+    pub(super) fn wanted(self) -> impl Iterator<Item = u8> + Clone + use<> {
+        let next = restores::next(self.postgres.recorded.restore.as_ref(), self.observed);
+        (0..=self.postgres.standbys).chain(next.and_then(|(restore, _)| self.node_of_undo(restore)))
+    }
+
+    /// The node with the old data that this Restore brings back.
+    pub(super) fn node_of_undo(self, restore: &Restore) -> Option<u8> {
+        let name = restores::old_data_of(restore)?;
+        let mut old_data = self.postgres.recorded.old_data.iter();
+        Some(old_data.find(|data| data.restore == *name)?.node)
     }
 
     /// The nodes that have a StatefulSet.

@@ -16,8 +16,9 @@ use super::{
     nodes::{Layout, Turn},
     pass::Pass,
     patroni::{self, State},
-    restoring::{self, Stage},
+    restoring,
     runner::Runner,
+    stage::Stage,
     status::View,
 };
 use crate::{

@@ -19,7 +19,7 @@ use orlop_crds::{
 };
 use serde_json::json;
 
-use super::{Names, pass::Pass, patroni, runner, status::View};
+use super::{Names, pass::Pass, runner, status::View};
 use crate::{
     Action, Kind, Object, ObjectName,
     kinds::database::{
@@ -33,72 +33,9 @@ use crate::{
     tier::Volumes,
 };
 
-/// How long an undo waits for a primary that is not ready. A single node restarts to get a standby, but a
-/// primary that never starts may be the reason for the undo.
-const PRIMARY_WAIT: SignedDuration = SignedDuration::from_mins(3);
-
-/// What the recorded step allows.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Stage<'a> {
-    Serving,
-    /// A new database waits for its Restore, so that no client sees it empty.
-    Held(&'a Restore),
-    /// One node runs alone.
-    Alone(&'a RestoreRecord),
-    /// No node runs.
-    Stopped(&'a RestoreRecord),
-}
-
-impl<'a> Stage<'a> {
-    pub(super) fn of(pass: Pass<'a>) -> Self {
-        let recorded = &pass.postgres.recorded;
-        match recorded
-            .restore
-            .as_ref()
-            .map(|record| (record, record.step))
-        {
-            // Only a MongoDB records the first and the last of these.
-            Some((
-                record,
-                RestoreStep::Moving | RestoreStep::Replacing | RestoreStep::Returning,
-            )) => Self::Stopped(record),
-            // A new database must not start for the moment before it is stopped.
-            Some((record, RestoreStep::Stopping)) if pass.pod(record.node).is_none() => {
-                Self::Stopped(record)
-            }
-            Some((record, RestoreStep::Starting)) if patroni::is_older_than(pass, &record.uid) => {
-                Self::Stopped(record)
-            }
-            Some((record, RestoreStep::Stopping | RestoreStep::Starting)) => Self::Alone(record),
-            Some((_, RestoreStep::Ended)) | None => {
-                let is_new = recorded.primary.is_none() && !pass.is_ready(0);
-                let awaited = restores::awaited(pass.observed).filter(|_| is_new);
-                awaited.map_or(Self::Serving, Self::Held)
-            }
-        }
-    }
-
-    pub(super) const fn record(self) -> Option<&'a RestoreRecord> {
-        match self {
-            Self::Alone(record) | Self::Stopped(record) => Some(record),
-            Self::Serving | Self::Held(_) => None,
-        }
-    }
-
-    /// The node whose data is replaced.
-    pub(super) fn node(self) -> Option<u8> {
-        self.record().map(|record| record.node)
-    }
-
-    /// The nodes that may run. `None` for all.
-    pub(super) fn running(self) -> Option<Vec<u8>> {
-        match self {
-            Self::Serving => None,
-            Self::Alone(record) => Some(vec![record.node]),
-            Self::Held(_) | Self::Stopped(_) => Some(Vec::new()),
-        }
-    }
-}
+/// How long an undo waits for a node that does not run. A restart ends within this time. A node that never starts
+/// must not block the undo, because the restore may be what has broken it.
+const FAILURE_WAIT: SignedDuration = SignedDuration::from_mins(3);
 
 /// The record after this pass.
 pub(super) fn advance(view: &View<'_>) -> Option<RestoreRecord> {
@@ -138,7 +75,7 @@ fn begin(view: &View<'_>) -> Option<RestoreRecord> {
     let (pass, primary) = (view.pass, view.last_primary());
     let last = pass.postgres.recorded.restore.as_ref();
     let (restore, mut record) = restores::next(last, pass.observed)?;
-    record.node = node_of_next_undo(pass).unwrap_or(primary);
+    record.node = pass.node_of_undo(restore).unwrap_or(primary);
     // The data itself knows the restores from which it comes.
     if pass.is_ready(primary) && runner::agent_image(pass).is_some() {
         let state = view.reading?.nodes.get(&primary)?;
@@ -149,22 +86,26 @@ fn begin(view: &View<'_>) -> Option<RestoreRecord> {
         }
     }
     let follows = pass.is_ready(record.node) && view.state.voters.contains(&record.node);
-    let created = restore.metadata.creation_timestamp.as_ref();
-    let lacks_primary = !pass.is_ready(primary)
-        && created.is_some_and(|time| view.now.duration_since(time.0) >= PRIMARY_WAIT);
-    (record.node == primary || follows || lacks_primary).then_some(record)
+    (record.node == primary || follows || cannot_catch_up(view, restore, record.node))
+        .then_some(record)
 }
 
-/// The node with the old data that the next Restore brings back.
-pub(super) fn node_of_next_undo(pass: Pass<'_>) -> Option<u8> {
-    let recorded = &pass.postgres.recorded;
-    let (restore, _) = restores::next(recorded.restore.as_ref(), pass.observed)?;
-    let name = old_data_of(restore)?;
-    let data = recorded
-        .old_data
-        .iter()
-        .find(|data| data.restore == *name)?;
-    Some(data.node)
+/// Whether the primary or the standby of an undo has failed. A standby that copies data may take any time.
+fn cannot_catch_up(view: &View<'_>, restore: &Restore, standby: u8) -> bool {
+    let is_long_ago = |time| view.now.duration_since(time) >= FAILURE_WAIT;
+    let primary = view.last_primary();
+    let lacks_primary = view
+        .pass
+        .pod(primary)
+        .and_then(pod_status::unready_since)
+        .is_some_and(is_long_ago);
+    let fails = |node| {
+        view.failure(node)
+            .is_some_and(|cause| !cause.reason.is_transient())
+    };
+    let created = restore.metadata.creation_timestamp.as_ref();
+    created.is_some_and(|time| is_long_ago(time.0))
+        && (lacks_primary || fails(primary) || fails(standby))
 }
 
 /// The Job that must stay: while it runs, and for its log after a failure.

@@ -17,8 +17,8 @@ use super::{
     nodes::{Layout, Turn},
     pass::Pass,
     patroni::State,
-    restoring::{self, Stage},
     shared_parameters,
+    stage::Stage,
 };
 use crate::{
     Kind, ObjectName, Readiness,
@@ -243,7 +243,7 @@ impl View<'_> {
     }
 
     /// Why a node does not run, unless it is only starting.
-    fn failure(&self, node: u8) -> Option<RootCause> {
+    pub(super) fn failure(&self, node: u8) -> Option<RootCause> {
         let set = ObjectName::new(Kind::StatefulSet, &self.pass.names().node(node));
         let pods: Vec<_> = self.pass.pod(node).into_iter().collect();
         let events = self.pass.observed.events_of(&set);
@@ -255,9 +255,10 @@ impl View<'_> {
         let primary = self.layout.primary.filter(|node| self.is_running(*node));
         // A standby can take over only when Patroni has recorded it as a voter.
         let counts = |node: u8| Some(node) == primary || self.state.voters.contains(&node);
-        let nodes =
-            (0..=self.pass.postgres.standbys).chain(restoring::node_of_next_undo(self.pass));
-        let mut missing = nodes.filter(|it| !self.is_running(*it) || !counts(*it));
+        let mut missing = self
+            .pass
+            .wanted()
+            .filter(|node| !self.is_running(*node) || !counts(*node));
         let node = primary.map_or(Some(self.last_primary()), |_| missing.next())?;
         let failures = [node].into_iter().chain(missing);
         let failure = failures.filter_map(|node| self.failure(node));
