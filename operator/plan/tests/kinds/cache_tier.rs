@@ -314,11 +314,11 @@ fn a_new_pod_of_another_shard_does_not_hide_a_lost_shard() {
         .observed
         .pods
         .iter_mut()
-        .find(|pod| pod.metadata.name.as_deref() == Some("cache-1-1"));
+        .find(|pod| pod.metadata.name.as_deref() == Some("cache-1-1-0"));
     new.unwrap().metadata.creation_timestamp = Some(simulation.now.into());
     reading
         .nodes
-        .retain(|pod, _| !pod.starts_with("cache-0-") && pod != "cache-1-1");
+        .retain(|pod, _| !pod.starts_with("cache-0-") && pod != "cache-1-1-0");
     simulation.answers(reading);
     assert_eq!(simulation.next_ready().0, Reason::ShardLost);
 }

@@ -135,6 +135,7 @@ fn a_removed_standby_catches_up_before_its_old_data_comes_back() {
 fn an_undo_waits_for_a_long_copy_and_a_restart_but_not_for_a_primary_that_never_starts() {
     let mut nodes = Nodes::undoing();
     nodes.simulation.now += jiff::SignedDuration::from_hours(1);
+    nodes.answer(|_, _| ());
     assert_eq!(nodes.settle(), [""; 0]);
     nodes.unready.push(0);
     assert_eq!(nodes.settle(), [""; 0]);
@@ -146,6 +147,7 @@ fn an_undo_waits_for_a_long_copy_and_a_restart_but_not_for_a_primary_that_never_
 fn an_undo_does_not_wait_for_a_standby_that_crashes() {
     let mut nodes = Nodes::undoing();
     nodes.simulation.now += jiff::SignedDuration::from_mins(3);
+    nodes.answer(|_, _| ());
     let crashing = json!([{
         "name": "postgres", "ready": false, "restartCount": 5,
         "state": {"waiting": {"reason": "CrashLoopBackOff"}}, "lastState": {"terminated": {"exitCode": 1}},
