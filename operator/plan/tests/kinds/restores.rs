@@ -60,6 +60,18 @@ impl Nodes {
         self.simulation.observed.snapshots.agents = Some(answer(reading, now));
     }
 
+    /// The next pass sees a container that has crashed.
+    fn crash(&mut self, name: &str) {
+        let crashing = json!([{
+            "name": "postgres", "ready": false, "restartCount": 5,
+            "state": {"waiting": {"reason": "CrashLoopBackOff"}}, "lastState": {"terminated": {"exitCode": 1}},
+        }]);
+        let mut pods = self.simulation.observed.pods.iter_mut();
+        let pod = pods.find(|pod| pod.metadata.name.as_deref() == Some(name));
+        pod.unwrap().status.as_mut().unwrap().container_statuses =
+            serde_json::from_value(crashing).unwrap();
+    }
+
     fn end_job(&mut self, condition: &str) {
         for object in &mut self.simulation.observed.children {
             if let Object::Job(job) = object {
@@ -139,6 +151,8 @@ fn an_undo_waits_for_a_long_copy_and_a_restart_but_not_for_a_primary_that_never_
     assert_eq!(nodes.settle(), [""; 0]);
     nodes.unready.push(0);
     assert_eq!(nodes.settle(), [""; 0]);
+    nodes.crash("hold-0");
+    assert_eq!(nodes.settle(), [""; 0]);
     nodes.simulation.now += jiff::SignedDuration::from_mins(3);
     assert_eq!(nodes.settle(), ["stop 0", "stop 2", "job"]);
 }
@@ -148,12 +162,7 @@ fn an_undo_does_not_wait_for_a_standby_that_crashes() {
     let mut nodes = Nodes::undoing();
     nodes.simulation.now += jiff::SignedDuration::from_mins(3);
     nodes.answer(|_, _| ());
-    let crashing = json!([{
-        "name": "postgres", "ready": false, "restartCount": 5,
-        "state": {"waiting": {"reason": "CrashLoopBackOff"}}, "lastState": {"terminated": {"exitCode": 1}},
-    }]);
-    let standby = nodes.simulation.observed.pods.last_mut().unwrap();
-    standby.status.as_mut().unwrap().container_statuses = serde_json::from_value(crashing).unwrap();
+    nodes.crash("hold-pg2-0");
     assert_eq!(nodes.settle(), ["stop 0", "stop 2", "job"]);
 }
 

@@ -14,7 +14,7 @@ use jiff::SignedDuration;
 use k8s_openapi::api::batch::v1::Job;
 use orlop_contract::postgres::{DISCARD_PATH, Origin, RestoreConfig, Role};
 use orlop_crds::{
-    Restore,
+    Reason, Restore,
     database_tier::{OldData, RestoreRecord, RestoreStep},
 };
 use serde_json::json;
@@ -93,19 +93,23 @@ fn begin(view: &View<'_>) -> Option<RestoreRecord> {
 /// Whether the primary or the standby of an undo has failed. A standby that copies data may take any time.
 fn cannot_catch_up(view: &View<'_>, restore: &Restore, standby: u8) -> bool {
     let is_long_ago = |time| view.now.duration_since(time) >= FAILURE_WAIT;
-    let primary = view.last_primary();
-    let lacks_primary = view
-        .pass
-        .pod(primary)
-        .and_then(pod_status::unready_since)
-        .is_some_and(is_long_ago);
-    let fails = |node| {
-        view.failure(node)
-            .is_some_and(|cause| !cause.reason.is_transient())
+    let unready_since = |node| pod_status::unready_since(view.pass.pod(node)?);
+    // A probe also fails during each start and copy.
+    let is_failure = |reason: Reason| !reason.is_transient() && reason != Reason::ProbeFailing;
+    let has_failed = |node| {
+        unready_since(node).is_none_or(is_long_ago)
+            && view
+                .failure(node)
+                .is_some_and(|cause| is_failure(cause.reason))
     };
-    let created = restore.metadata.creation_timestamp.as_ref();
+    let (primary, created) = (
+        view.last_primary(),
+        restore.metadata.creation_timestamp.as_ref(),
+    );
     created.is_some_and(|time| is_long_ago(time.0))
-        && (lacks_primary || fails(primary) || fails(standby))
+        && (unready_since(primary).is_some_and(is_long_ago)
+            || has_failed(primary)
+            || has_failed(standby))
 }
 
 /// The Job that must stay: while it runs, and for its log after a failure.
