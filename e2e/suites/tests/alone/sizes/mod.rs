@@ -13,10 +13,13 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::{ResourceExt as _, api::ListParams};
 use orlop_crds::CommonStatus as _;
 use orlop_suites::{
-    TestNamespace, database::Database, eventually, figure, figure_seconds, in_namespace,
-    observe_for, process, readiness, soak_value,
+    TestNamespace, database::Database, eventually, figure, figure_seconds, in_namespace, process,
+    readiness, soak_value,
 };
-use tokio::{process::Command, time::Instant};
+use tokio::{
+    process::Command,
+    time::{Instant, interval},
+};
 
 use self::engines::{Engine, MongoDb, Postgres};
 
@@ -45,7 +48,7 @@ async fn postgres_grows_linearly() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "takes half an hour: cargo xtask soak sizes"]
+#[ignore = "takes an hour or more: cargo xtask soak sizes"]
 async fn mongodb_grows_linearly() -> Result<()> {
     Box::pin(compare::<MongoDb>()).await
 }
@@ -194,7 +197,9 @@ async fn orlop(namespace: &TestNamespace, arguments: &str) -> Result<String> {
 
 /// Records the memory of the pods that run only Orlop's programs. Fails if any pod was killed for its memory.
 async fn watch_memory(namespace: &TestNamespace, peaks: &mut BTreeMap<String, u64>) -> Result<()> {
+    let mut each_second = interval(Duration::from_secs(1));
     loop {
+        each_second.tick().await;
         for pod in namespace.api::<Pod>().list(&ListParams::default()).await? {
             let status = serde_json::to_string(&pod.status)?;
             ensure!(
@@ -214,6 +219,5 @@ async fn watch_memory(namespace: &TestNamespace, peaks: &mut BTreeMap<String, u6
                 *peak = bytes.max(*peak);
             }
         }
-        observe_for(Duration::from_secs(1), "the memory").await;
     }
 }
