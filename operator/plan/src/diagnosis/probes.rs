@@ -12,7 +12,7 @@ use orlop_crds::{BrokerTier, CommonStatus as _, ConditionType, Duration, Fix, Re
 use super::{Cause, RECOVERED_AFTER, has_run_for, is_out_of_memory, quoted};
 use crate::{
     Kind, ObjectName, Observed,
-    kube::pod_status::{last_termination, started_at},
+    kube::pod_status::{last_termination, readiness_changed_at, started_at},
 };
 
 /// Failed probes are ignored for this long after the start of a container: it is still starting.
@@ -117,12 +117,10 @@ pub(super) fn sidecar_probe(pod: &Pod, status: &ContainerStatus, now: Timestamp)
 
 /// Whether the container runs for the first time and its pod has not been ready yet.
 fn is_first_start(pod: &Pod, status: &ContainerStatus) -> bool {
-    let conditions = pod.status.iter().flat_map(|it| &it.conditions);
-    let ready = conditions.flatten().find(|it| it.type_ == "Ready");
-    let unready_since = ready.and_then(|it| it.last_transition_time.as_ref());
+    let unready_since = readiness_changed_at(pod);
     // The kubelet can set the condition a moment after it has started the container.
     let was_ready =
-        |started| unready_since.is_some_and(|it| it.0.duration_since(started) > WARM_UP);
+        |started| unready_since.is_some_and(|time| time.duration_since(started) > WARM_UP);
     status.restart_count == 0 && started_at(status).is_some_and(|started| !was_ready(started))
 }
 

@@ -22,12 +22,11 @@ pub(crate) fn is_ready(pod: &Pod) -> bool {
     pod_condition(pod, "Ready").is_some_and(|(status, _, _)| status == "True")
 }
 
-/// When a pod that is not ready has started, or was last ready.
-pub(crate) fn unready_since(pod: &Pod) -> Option<Timestamp> {
+/// When the pod last became ready or not ready. For a pod that was never ready, that is its start.
+pub(crate) fn readiness_changed_at(pod: &Pod) -> Option<Timestamp> {
     let mut conditions = pod.status.as_ref()?.conditions.iter().flatten();
-    let unready =
-        conditions.find(|condition| condition.type_ == "Ready" && condition.status != "True")?;
-    Some(unready.last_transition_time.as_ref()?.0)
+    let ready = conditions.find(|condition| condition.type_ == "Ready")?;
+    Some(ready.last_transition_time.as_ref()?.0)
 }
 
 /// Whether the pod has a node.

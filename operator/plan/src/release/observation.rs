@@ -89,11 +89,8 @@ pub(crate) fn pod_replacement_mark(deployment: &Deployment) -> Option<&str> {
 /// Time from a pod's creation until it was ready.
 fn startup(pod: &Pod) -> Option<SignedDuration> {
     let created = pod.metadata.creation_timestamp.as_ref()?.0;
-    let conditions = pod.status.as_ref()?.conditions.iter().flatten();
-    let ready = conditions
-        .filter(|condition| condition.type_ == "Ready" && condition.status == "True")
-        .find_map(|condition| condition.last_transition_time.as_ref());
-    Some(ready?.0.duration_since(created))
+    let ready = pod_status::readiness_changed_at(pod).filter(|_| pod_status::is_ready(pod))?;
+    Some(ready.duration_since(created))
 }
 
 pub(crate) fn pods_of<'a>(

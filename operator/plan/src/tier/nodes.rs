@@ -268,7 +268,8 @@ impl Nodes {
     pub(crate) fn were_ready(&self, count: u8, at: Timestamp, observed: &Observed) -> bool {
         let ready = self.ready(count, observed);
         let known = ready.filter(|pod| {
-            ready_since(pod).is_none_or(|since| at.duration_since(since) >= ANSWER_AFTER_START)
+            pod_status::readiness_changed_at(pod)
+                .is_none_or(|since| at.duration_since(since) >= ANSWER_AFTER_START)
         });
         known.count() == usize::from(count)
     }
@@ -276,11 +277,4 @@ impl Nodes {
 
 fn role_label(role: Option<&str>) -> Option<(String, String)> {
     role.map(|role| (labels::ROLE.to_owned(), role.to_owned()))
-}
-
-/// Time at which the pod last became ready or not ready.
-pub(crate) fn ready_since(pod: &Pod) -> Option<Timestamp> {
-    let mut conditions = pod.status.as_ref()?.conditions.iter().flatten();
-    let ready = conditions.find(|condition| condition.type_ == "Ready")?;
-    Some(ready.last_transition_time.as_ref()?.0)
 }

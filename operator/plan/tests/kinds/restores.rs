@@ -61,9 +61,9 @@ impl Nodes {
     }
 
     /// The next pass sees a container that has crashed.
-    fn crash(&mut self, name: &str) {
+    fn crash(&mut self, name: &str, restarts: u8) {
         let crashing = json!([{
-            "name": "postgres", "ready": false, "restartCount": 5,
+            "name": "postgres", "ready": false, "restartCount": restarts,
             "state": {"waiting": {"reason": "CrashLoopBackOff"}}, "lastState": {"terminated": {"exitCode": 1}},
         }]);
         let mut pods = self.simulation.observed.pods.iter_mut();
@@ -146,23 +146,48 @@ fn a_removed_standby_catches_up_before_its_old_data_comes_back() {
 #[test]
 fn an_undo_waits_for_a_long_copy_and_a_restart_but_not_for_a_primary_that_never_starts() {
     let mut nodes = Nodes::undoing();
-    nodes.simulation.now += jiff::SignedDuration::from_hours(1);
+    nodes.simulation.now += jiff::SignedDuration::from_mins(30);
     nodes.answer(|_, _| ());
     assert_eq!(nodes.settle(), [""; 0]);
     nodes.unready.push(0);
     assert_eq!(nodes.settle(), [""; 0]);
-    nodes.crash("hold-0");
+    nodes.crash("hold-0", 1);
     assert_eq!(nodes.settle(), [""; 0]);
     nodes.simulation.now += jiff::SignedDuration::from_mins(3);
     assert_eq!(nodes.settle(), ["stop 0", "stop 2", "job"]);
 }
 
 #[test]
-fn an_undo_does_not_wait_for_a_standby_that_crashes() {
+fn an_undo_does_not_wait_for_a_node_that_crashes_again_and_again() {
+    for pod in ["hold-0", "hold-pg2-0"] {
+        let mut nodes = Nodes::undoing();
+        nodes.simulation.now += jiff::SignedDuration::from_mins(3);
+        nodes.answer(|_, _| ());
+        nodes.unready.push(0);
+        assert_eq!(nodes.settle(), [""; 0], "{pod}");
+        nodes.crash(pod, 1);
+        assert_eq!(nodes.settle(), [""; 0], "{pod}");
+        nodes.crash(pod, 3);
+        assert_eq!(nodes.settle(), ["stop 0", "stop 2", "job"], "{pod}");
+    }
+}
+
+#[test]
+fn after_an_hour_an_undo_only_waits_for_a_copy() {
     let mut nodes = Nodes::undoing();
-    nodes.simulation.now += jiff::SignedDuration::from_mins(3);
+    nodes.simulation.now += jiff::SignedDuration::from_hours(1);
+    let copying = NodeState {
+        copy_percent: Some(80),
+        ..NodeState::default()
+    };
+    let reading = AgentsReading {
+        nodes: [(0, NodeState::default()), (2, copying)].into(),
+        store: None,
+        answer: None,
+    };
+    nodes.simulation.observed.snapshots.agents = Some(answer(reading, nodes.simulation.now));
+    assert_eq!(nodes.settle(), [""; 0]);
     nodes.answer(|_, _| ());
-    nodes.crash("hold-pg2-0");
     assert_eq!(nodes.settle(), ["stop 0", "stop 2", "job"]);
 }
 

@@ -13,8 +13,9 @@ use super::{
 use crate::{
     Observed, ReadFailure, Readiness, Report, Snapshot, diagnosis,
     engine::{next_while_starting, present_reason, soon},
+    kube::pod_status,
     protocols::ANSWER_AGE_MAX,
-    tier::nodes::{Nodes, ready_since},
+    tier::nodes::Nodes,
 };
 
 /// What all parts of the plan for a broker read.
@@ -110,7 +111,7 @@ impl Pass<'_> {
             .observed
             .pods
             .iter()
-            .filter_map(ready_since)
+            .filter_map(pod_status::readiness_changed_at)
             .any(is_new)
         {
             return self.cause(Reason::Starting, format!("{part} is starting"));

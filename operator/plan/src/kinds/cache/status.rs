@@ -155,9 +155,9 @@ impl View<'_> {
     /// Whether the primary of a shard may be among the nodes that are just starting. A replica often starts some
     /// seconds earlier, and nobody should be told to give up writes then.
     fn primary_may_be_starting(&self, cause: &CacheCause) -> bool {
-        let is_concerned = |of_node: u16| match cause {
+        let is_concerned = |shard_of_pod: u16| match cause {
             CacheCause::PromotionNeeded { shard, .. } | CacheCause::ShardDown { shard, .. } => {
-                *shard == of_node
+                *shard == shard_of_pod
             }
             CacheCause::NoMajority { .. } | CacheCause::OwnersMissing => true,
             _ => false,

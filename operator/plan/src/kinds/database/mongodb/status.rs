@@ -18,11 +18,12 @@ use crate::{
         Peer, Pods,
         flows::{self, flow},
     },
+    kube::pod_status,
     protocols::{
         ANSWER_AGE_MAX,
         mongodb::{Node, Part, Role},
     },
-    tier::{Volumes, nodes::ready_since},
+    tier::Volumes,
 };
 
 /// All fields but the endpoint.
@@ -282,7 +283,7 @@ impl View<'_> {
             .observed
             .pods
             .iter()
-            .filter_map(ready_since)
+            .filter_map(pod_status::readiness_changed_at)
             .any(is_new);
         let failure = |node: &Node| match node {
             Node::Silent(failure) => Some(failure.clone()),

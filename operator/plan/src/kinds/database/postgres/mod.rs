@@ -7,6 +7,7 @@
 
 mod binding;
 mod build;
+mod catch_up;
 mod entry_point;
 pub(super) mod external;
 mod first_node;

@@ -6,20 +6,16 @@
 //! 2. `Replacing`: the last node stops, and a Job replaces its data. A failure changes nothing.
 //! 3. `Starting`: Patroni's ConfigMaps are created again, and that node starts alone.
 //! 4. `Ended`: the other nodes start, and copy the new data.
-//!
-//! An undo runs on the node that has the old data, and keeps what it replaces there. So a standby first catches
-//! up with the primary, also one that was removed. Otherwise a second undo would bring its outdated copy back.
 
-use jiff::SignedDuration;
 use k8s_openapi::api::batch::v1::Job;
 use orlop_contract::postgres::{DISCARD_PATH, Origin, RestoreConfig, Role};
 use orlop_crds::{
-    Reason, Restore,
+    Restore,
     database_tier::{OldData, RestoreRecord, RestoreStep},
 };
 use serde_json::json;
 
-use super::{Names, pass::Pass, runner, status::View};
+use super::{Names, catch_up, pass::Pass, runner, status::View};
 use crate::{
     Action, Kind, Object, ObjectName,
     kinds::database::{
@@ -32,10 +28,6 @@ use crate::{
     protocols::agents::{AgentTask, AgentsReading},
     tier::Volumes,
 };
-
-/// How long an undo waits for a node that does not run. A restart ends within this time. A node that never starts
-/// must not block the undo, because the restore may be what has broken it.
-const FAILURE_WAIT: SignedDuration = SignedDuration::from_mins(3);
 
 /// The record after this pass.
 pub(super) fn advance(view: &View<'_>) -> Option<RestoreRecord> {
@@ -85,31 +77,7 @@ fn begin(view: &View<'_>) -> Option<RestoreRecord> {
             return Some(record);
         }
     }
-    let follows = pass.is_ready(record.node) && view.state.voters.contains(&record.node);
-    (record.node == primary || follows || cannot_catch_up(view, restore, record.node))
-        .then_some(record)
-}
-
-/// Whether the primary or the standby of an undo has failed. A standby that copies data may take any time.
-fn cannot_catch_up(view: &View<'_>, restore: &Restore, standby: u8) -> bool {
-    let is_long_ago = |time| view.now.duration_since(time) >= FAILURE_WAIT;
-    let unready_since = |node| pod_status::unready_since(view.pass.pod(node)?);
-    // A probe also fails during each start and copy.
-    let is_failure = |reason: Reason| !reason.is_transient() && reason != Reason::ProbeFailing;
-    let has_failed = |node| {
-        unready_since(node).is_none_or(is_long_ago)
-            && view
-                .failure(node)
-                .is_some_and(|cause| is_failure(cause.reason))
-    };
-    let (primary, created) = (
-        view.last_primary(),
-        restore.metadata.creation_timestamp.as_ref(),
-    );
-    created.is_some_and(|time| is_long_ago(time.0))
-        && (unready_since(primary).is_some_and(is_long_ago)
-            || has_failed(primary)
-            || has_failed(standby))
+    (record.node == primary || catch_up::has_ended(view, restore, record.node)).then_some(record)
 }
 
 /// The Job that must stay: while it runs, and for its log after a failure.
