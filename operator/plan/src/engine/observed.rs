@@ -16,7 +16,7 @@ use orlop_crds::{BrokerTier, CommonStatus, DatabaseTier, Restore};
 use super::{Cluster, Entropy, Surroundings};
 use crate::{
     Password, Snapshots, Sources,
-    kube::{Kind, Object, ObjectName, OfKind, Owner, owners::Ownership},
+    kube::{Kind, Object, ObjectName, OfKind, Owner, labels, metadata, owners::Ownership},
 };
 
 /// Everything that one pass has read. All objects are in the namespace of the reconciled object, unless
@@ -254,6 +254,12 @@ impl Observed {
 
     pub(crate) fn stateful_sets(&self) -> impl Iterator<Item = &StatefulSet> {
         self.children_of()
+    }
+
+    /// The pods of StatefulSets. For a data service these are its nodes, without proxies, agents and Jobs.
+    pub(crate) fn stateful_pods(&self) -> impl Iterator<Item = &Pod> {
+        let pods = self.pods.iter();
+        pods.filter(|pod| metadata::label(&pod.metadata, labels::POD_NAME).is_some())
     }
 
     pub(crate) fn jobs(&self) -> impl Iterator<Item = &Job> {

@@ -98,7 +98,8 @@ pub(crate) fn secret_of_pods(tier: &Tier, observed: &Observed) -> String {
 }
 
 fn needs_copy(tier: &Tier, observed: &Observed) -> bool {
-    let is_lost = secret(&tier.auth_secret(), observed).is_none() && !observed.pods.is_empty();
+    let has_nodes = observed.stateful_pods().next().is_some();
+    let is_lost = has_nodes && secret(&tier.auth_secret(), observed).is_none();
     let copy = tier.auth_copy();
     // A copy that was deleted returns, so that no node restarts.
     is_lost
@@ -241,12 +242,20 @@ mod tests {
     #[test]
     fn pods_read_a_copy_once_the_secret_was_lost_while_they_ran() {
         let (tier, mut observed) = (tier(DeletionPolicy::Keep), observed(1, Vec::new()));
+        // At first this pod is not a node.
+        observed.pods = vec![Pod::default()];
         for name in ["broker-auth", "broker-auth-copy"] {
             observed.children.clear();
             assert_eq!(secret_of_pods(&tier, &observed), name);
             observed.children =
                 Credentials::of(&tier, &WANTED, &observed).secrets(&tier, &observed);
-            observed.pods = vec![Pod::default()];
+            observed.pods[0].metadata.labels = Some(
+                [(
+                    crate::kube::labels::POD_NAME.to_owned(),
+                    "broker-0".to_owned(),
+                )]
+                .into(),
+            );
             assert_eq!(secret_of_pods(&tier, &observed), name);
         }
         let [auth, copy] =

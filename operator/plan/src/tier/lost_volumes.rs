@@ -12,10 +12,7 @@ use k8s_openapi::{api::core::v1::PersistentVolumeClaim, apimachinery::pkg::apis:
 use orlop_crds::{Reason, tier::VolumeHistory};
 
 use super::{Volumes, volumes::has_source};
-use crate::{
-    Notice, NoticeLevel, Observed, Report,
-    kube::{labels, metadata},
-};
+use crate::{Notice, NoticeLevel, Observed, Report};
 
 /// Time for which the `Ready` condition mentions a loss. It is long enough to be seen after some days off.
 const MENTIONED_FOR: SignedDuration = SignedDuration::from_hours(7 * 24);
@@ -84,10 +81,9 @@ fn created(claim: &PersistentVolumeClaim) -> Option<Timestamp> {
 
 /// Time at which the newest pod of a StatefulSet was created.
 fn newest_node(observed: &Observed) -> Option<Timestamp> {
-    let pods = observed.pods.iter().map(|pod| &pod.metadata);
-    let nodes = pods.filter(|pod| metadata::label(pod, labels::POD_NAME).is_some());
-    nodes
-        .filter_map(|pod| Some(pod.creation_timestamp.as_ref()?.0))
+    observed
+        .stateful_pods()
+        .filter_map(|pod| Some(pod.metadata.creation_timestamp.as_ref()?.0))
         .max()
 }
 
@@ -121,8 +117,7 @@ mod tests {
         pod: i64,
         claims: &[Value],
     ) -> (VolumeHistory, bool, usize) {
-        let metadata =
-            json!({"creationTimestamp": at(pod), "labels": {(labels::POD_NAME): "db-0"}});
+        let metadata = json!({"creationTimestamp": at(pod), "labels": {(crate::kube::labels::POD_NAME): "db-0"}});
         let mut observed = Observed {
             pods: serde_json::from_value(json!([{"metadata": metadata}])).unwrap(),
             ..Observed::default()

@@ -5,9 +5,7 @@
 //! the declared one. Kubernetes expands a volume if its storage class allows it.
 
 use k8s_openapi::{
-    api::core::v1::{
-        PersistentVolumeClaim, PersistentVolumeClaimSpec, Pod, VolumeResourceRequirements,
-    },
+    api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpec, VolumeResourceRequirements},
     apimachinery::pkg::{api::resource, apis::meta::v1::ObjectMeta},
 };
 use orlop_crds::{Fix, Quantity, Reason, Remedy, RootCause, tier::VolumeHistory};
@@ -189,11 +187,9 @@ impl Volumes {
     /// The smaller size of the spec, while no node has started. The larger one may be the reason, for example
     /// because of a quota.
     fn smaller_before_start(&self, observed: &Observed) -> Option<&Quantity> {
-        let is_node = |pod: &&Pod| metadata::label(&pod.metadata, labels::POD_NAME).is_some();
-        let mut nodes = observed.pods.iter().filter(is_node);
         self.smaller
             .as_ref()
-            .filter(|_| !nodes.any(pod_status::is_scheduled))
+            .filter(|_| !observed.stateful_pods().any(pod_status::is_scheduled))
     }
 
     pub(crate) fn claim_of(pod: &str) -> ObjectName {

@@ -144,7 +144,9 @@ impl<K: Tier> Simulation<K> {
             }
         }
         let pod = |set: String| -> Pod {
-            let pod = json!({"metadata": {"name": format!("{set}-0")}, "status": status});
+            let name = format!("{set}-0");
+            let labels = json!({(orlop_plan::labels::POD_NAME): name});
+            let pod = json!({"metadata": {"name": name, "labels": labels}, "status": status});
             serde_json::from_value(pod).unwrap()
         };
         self.observed.pods = self.stateful_sets().into_iter().map(pod).collect();

@@ -97,6 +97,9 @@ fn new_pod(
     annotations.insert(TEMPLATE.to_owned(), template_key(template));
     let mut labels = meta.labels.unwrap_or_default();
     labels.insert(ZONE.to_owned(), zone(&labels).to_owned());
+    if owner.stateful_set().is_some() {
+        labels.insert(labels::POD_NAME.to_owned(), name.to_owned());
+    }
     let status = ContainerStatus {
         name: "main".to_owned(),
         state: Some(initial_state(Image::of(&image))),

@@ -168,11 +168,7 @@ fn writes(
         let all = observed.children.iter().map(Object::name);
         return Writes::new(Vec::new(), all, pass.recorded, observed);
     };
-    let mut objects = if nodes.is_some() {
-        credentials.secrets(tier, observed)
-    } else {
-        vec![credentials.auth(tier).into()]
-    };
+    let mut objects = credentials.secrets(tier, observed);
     objects.push(tier::binding(tier, entries.clone()).into());
     if let Some(nodes) = nodes {
         objects.extend(build::objects(nodes, credentials, observed));
