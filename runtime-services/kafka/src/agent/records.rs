@@ -62,6 +62,10 @@ impl Agent {
                 let results = self.runtime.block_on(self.requeue(&taken, to, groups))?;
                 // Also after a failure, because the next call would repeat these.
                 let deleted = self.delete(topic, deletable(&taken, &results));
+                if let Err(error) = &deleted {
+                    // The caller gets only one error, and that of a copy comes first.
+                    tracing::warn!(%error, "failed to delete requeued dead letters, so they may return twice");
+                }
                 for copy in results {
                     too_large += u32::from(copy? == Copied::AsDeadLetter);
                 }
