@@ -27,7 +27,8 @@ pub struct DocumentReport {
     pub last_error: String,
     /// Pod of the primary, as the driver knows it.
     primary: Option<String>,
-    pause_millis: u64,
+    /// The longest time without a write since the last call of [`DocumentLedger::pause`].
+    pub pause_millis: u64,
     /// Start and end of the numbers of the entries that are acknowledged without a gap.
     ids: (u64, u64),
 }

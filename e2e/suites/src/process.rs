@@ -71,6 +71,14 @@ pub fn root(pod: &Pod) -> Result<PathBuf> {
     Ok(format!("/proc/{first}/root").into())
 }
 
+/// Where this machine sees an absolute path of a pod's container.
+///
+/// # Errors
+/// When it does not run.
+pub fn path(pod: &Pod, in_container: &str) -> Result<PathBuf> {
+    Ok(root(pod)?.join(in_container.trim_start_matches('/')))
+}
+
 /// Kills all processes of a pod.
 ///
 /// # Errors

@@ -336,7 +336,7 @@ pub async fn ready_pods(namespace: &TestNamespace, selector: &str) -> Result<Vec
 /// When the pod does not run.
 pub fn socket_of(pod: &Pod) -> Result<Config> {
     let mut config = Config::new();
-    config.host_path(process::root(pod)?.join(SOCKET_DIR.trim_start_matches('/')));
+    config.host_path(process::path(pod, SOCKET_DIR)?);
     config
         .user("postgres")
         .dbname(DATABASE)

@@ -1,13 +1,13 @@
 //! A replica set becomes sharded, and gets more and fewer shards, while transactions span them.
 
-use std::net::SocketAddr;
+use std::{net::SocketAddr, time::Duration};
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use orlop_suites::{
     DocumentLedger, DocumentReport, WAIT_MAX, database::ready_pods, eventually, figure,
-    in_namespace, process, with,
+    figure_seconds, in_namespace, process, with,
 };
 use serde_json::{Value, json};
 
@@ -109,6 +109,11 @@ async fn convert(run: &mut Run<'_>) -> Result<DocumentReport> {
         Ok(())
     });
     tokio::try_join!(run.change("shards", json!(2), pods(2), "conversion"), ends)?;
+    // `change` has only measured the ledger that began after the conversion.
+    figure_seconds(
+        "documents.conversion.pause-of-old-client",
+        Duration::from_millis(last.pause_millis),
+    );
     Ok(last)
 }
 

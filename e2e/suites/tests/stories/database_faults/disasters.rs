@@ -64,11 +64,8 @@ async fn a_standby_keeps_its_data_at_the_first_restart_after_the_loss_of_the_con
         })
         .await?;
         let mark = async || {
-            let root = process::root(&namespace.api::<Pod>().get(&standby).await?)?;
-            anyhow::Ok(
-                root.join(DATA_DIR.trim_start_matches('/'))
-                    .join("only-on-the-standby"),
-            )
+            let pod = namespace.api::<Pod>().get(&standby).await?;
+            anyhow::Ok(process::path(&pod, DATA_DIR)?.join("only-on-the-standby"))
         };
         std::fs::write(mark().await?, "")?;
         delete(&database, &["pod", &standby]).await?;

@@ -93,7 +93,7 @@ async fn a_standby_that_has_ended_during_the_removal_of_its_data_gets_a_new_copy
             .await?
             .pop()
             .context("no standby")?;
-        let data = process::root(&standby)?.join(DATA_DIR.trim_start_matches('/'));
+        let data = process::path(&standby, DATA_DIR)?;
         std::fs::remove_file(data.join("PG_VERSION"))?;
         process::kill(&standby)?;
         namespace.replace_killed(&standby).await?;
