@@ -12,11 +12,12 @@ use crate::{
 };
 
 /// Times and generations in a status.
-const TIMES: [&str; 6] = [
+const TIMES: [&str; 7] = [
     "countedAt",
     "createdAt",
     "decidedAt",
     "endedAt",
+    "inUseAt",
     "lastTransitionTime",
     "observedGeneration",
 ];
