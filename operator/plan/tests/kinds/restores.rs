@@ -176,16 +176,7 @@ fn an_undo_does_not_wait_for_a_node_that_crashes_again_and_again() {
 fn after_an_hour_an_undo_only_waits_for_a_copy() {
     let mut nodes = Nodes::undoing();
     nodes.simulation.now += jiff::SignedDuration::from_hours(1);
-    let copying = NodeState {
-        copy_percent: Some(80),
-        ..NodeState::default()
-    };
-    let reading = AgentsReading {
-        nodes: [(0, NodeState::default()), (2, copying)].into(),
-        store: None,
-        answer: None,
-    };
-    nodes.simulation.observed.snapshots.agents = Some(answer(reading, nodes.simulation.now));
+    nodes.answer(|primary, _| primary.copy_percent = Some(80));
     assert_eq!(nodes.settle(), [""; 0]);
     nodes.answer(|_, _| ());
     assert_eq!(nodes.settle(), ["stop 0", "stop 2", "job"]);

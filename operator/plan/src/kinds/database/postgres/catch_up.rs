@@ -26,8 +26,9 @@ pub(super) fn has_ended(view: &View<'_>, undo: &Restore, standby: u8) -> bool {
     }
     let created = undo.metadata.creation_timestamp.as_ref();
     let waited = created.map_or(SignedDuration::ZERO, |time| view.now.duration_since(time.0));
-    let state = view.reading.and_then(|reading| reading.nodes.get(&standby));
-    if waited >= WAIT_MAX && state.is_none_or(|state| state.copy_percent.is_none()) {
+    // The node that sends a copy reports it.
+    let is_copying = view.states().any(|state| state.copy_percent.is_some());
+    if waited >= WAIT_MAX && !is_copying {
         return true;
     }
     // A standby is not ready during its whole copy, so only for the primary is that a failure.

@@ -143,7 +143,7 @@ impl View<'_> {
         Some(cause.with_fix(Fix::change(field, Reason::InvalidSpec.fix())))
     }
 
-    fn states(&self) -> impl Iterator<Item = &NodeState> {
+    pub(super) fn states(&self) -> impl Iterator<Item = &NodeState> {
         self.reading.iter().flat_map(|it| it.nodes.values())
     }
 
