@@ -27,7 +27,8 @@ use crate::config::RabbitMq;
 /// Time limit for a connection with its AMQP handshake. A broker under load answers late.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time limits for the first attempts to open the TCP connection. A Service keeps a lost node for many seconds,
-/// and the next attempt may reach another one. The last attempt has the whole time, for a slow name server.
+/// so after a refusal or a silence the next attempt follows at once, and may reach another node. The last
+/// attempt has the whole time, for a slow name server.
 const REACH_TIMEOUTS: [Duration; 3] = [Duration::from_secs(1); 3];
 
 /// Idle time and interval of TCP keep-alive probes. They find a dead connection also while lapin
@@ -131,6 +132,7 @@ impl BrokerConnection {
     pub(crate) async fn open(broker: &RabbitMq, name: &str) -> Result<Self, SessionError> {
         let server = &broker.uri.authority;
         let address = format!("{}:{}", server.host, server.port);
+        let mut failure = None;
         for reach_timeout in REACH_TIMEOUTS.into_iter().chain([CONNECT_TIMEOUT]) {
             let socket = Socket::default();
             let mut opening = pin!(handshake(broker, name, socket.clone()));
@@ -139,18 +141,21 @@ impl BrokerConnection {
             if opened.is_err() && is_reached {
                 opened = timeout(CONNECT_TIMEOUT.saturating_sub(reach_timeout), opening).await;
             }
-            if let Ok(opened) = opened {
-                let connection =
-                    opened.map_err(|source| SessionError::Connect { address, source })?;
-                return Ok(Self { connection, socket });
-            }
+            failure = match opened {
+                Ok(Ok(connection)) => return Ok(Self { connection, socket }),
+                Ok(Err(error)) => Some(error),
+                Err(_elapsed) => None,
+            };
             // lapin's thread continues the handshake until the socket is closed.
             socket.shut_down();
             if is_reached {
                 break;
             }
         }
-        Err(SessionError::ConnectTimeout { address })
+        Err(match failure {
+            Some(source) => SessionError::Connect { address, source },
+            None => SessionError::ConnectTimeout { address },
+        })
     }
 
     pub(crate) async fn open_channel(&self) -> Result<Channel, SessionError> {
