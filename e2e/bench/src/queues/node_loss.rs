@@ -1,10 +1,12 @@
 //! The longest time without a finished job when a broker with three nodes loses one.
 //!
 //! Orlop's worker and a plain consumer each work on a backlog of their own, in a zone that is never cut.
-//! Every node is lost in turn, so each client loses its connection and the leader of its queue.
+//! Before each fault, both are connected to the node that will be lost. Otherwise chance would decide the result,
+//! because a client of another node only waits for a new leader of its queue.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Pod;
+use kube::{ResourceExt as _, api::ListParams};
 use orlop_suites::{
     JobLedger, TestNamespace, WAIT_MAX, ZoneFault, broker_nodes, eventually, own_consumer, process,
     ready_object, with,
@@ -21,7 +23,7 @@ pub(super) async fn measure(namespace: &TestNamespace, engine: Engine) -> Result
     let (app, ledger) = start(namespace, engine).await?;
     let (mut killed, mut cut) = (Vec::new(), Vec::new());
     for node in broker_nodes(namespace).await? {
-        ledger.post("/report").await?;
+        connect_clients_to(&node, namespace, &ledger).await?;
         process::kill(&node)?;
         eventually(WAIT_MAX, "the node has restarted", async || {
             let nodes = broker_nodes(namespace).await?;
@@ -46,7 +48,8 @@ pub(super) async fn measure(namespace: &TestNamespace, engine: Engine) -> Result
         ready_object(namespace, &app, WAIT_MAX).await?;
     }
     for zone in [2, 3] {
-        ledger.post("/report").await?;
+        let node = node_in_zone(namespace, zone).await?;
+        connect_clients_to(&node, namespace, &ledger).await?;
         namespace.cluster.zone(ZoneFault::Cut, zone).await?;
         let measured = pauses(&ledger).await;
         namespace.cluster.zone(ZoneFault::Heal, zone).await?;
@@ -91,6 +94,38 @@ async fn start(namespace: &TestNamespace, engine: Engine) -> Result<(Value, JobL
     }
     pauses(&ledger).await?;
     Ok((app, ledger))
+}
+
+async fn node_in_zone(namespace: &TestNamespace, zone: u8) -> Result<Pod> {
+    let zones = namespace.pod_zones(&ListParams::default()).await?;
+    let wanted = format!("zone-{zone}");
+    let mut nodes = broker_nodes(namespace).await?.into_iter();
+    nodes
+        .find(|node| zones.get(&node.name_any()) == Some(&wanted))
+        .with_context(|| format!("the broker has no node in zone {zone}"))
+}
+
+/// Closes the connections of the other nodes until the Service has led each client to this one. Then it starts
+/// a new measurement of pauses.
+async fn connect_clients_to(
+    node: &Pod,
+    namespace: &TestNamespace,
+    ledger: &JobLedger,
+) -> Result<()> {
+    let mut others = broker_nodes(namespace).await?;
+    others.retain(|other| other.name_any() != node.name_any());
+    // A worker has two connections, so only one of nine attempts leads both to this node.
+    eventually(WAIT_MAX * 3, "the other nodes have no client", async || {
+        for other in others.iter().map(Pod::name_any) {
+            let close = format!("exec {other} -- rabbitmqctl close_all_connections --global moved");
+            let output = namespace.kubectl(&close).await?;
+            ensure!(output.contains("Closed 0 connections"), "{output}");
+        }
+        Ok(())
+    })
+    .await?;
+    pauses(ledger).await?;
+    ledger.post("/report").await
 }
 
 /// Waits until each tool has done a hundred further jobs, and returns its longest pause in seconds.
