@@ -100,7 +100,8 @@ impl ApiServer {
         meta.uid = Some(uid);
         meta.generation = Some(1);
         meta.namespace = Some(NAMESPACE.to_owned());
-        meta.creation_timestamp = Some(Time(now));
+        // An API server stores whole seconds.
+        meta.creation_timestamp = Some(Time(Timestamp::from_second(now.as_second()).unwrap()));
         self.commit(Stored {
             body,
             applied: BTreeMap::new(),

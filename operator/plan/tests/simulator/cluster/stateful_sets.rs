@@ -78,8 +78,7 @@ fn keep_claims(api: &mut ApiServer, set: &Body, pod: &str, now: i64) -> bool {
             claim.metadata.name = Some(name);
             claim.metadata.owner_references.clone_from(&owner);
             let claim = Body::Object(Object::from(claim));
-            // An API server stores whole seconds, also in the status with which this time is compared.
-            api.create(claim, at(now - now % 1000)).unwrap();
+            api.create(claim, at(now)).unwrap();
             continue;
         };
         let is_left = existing.body.owners().any(|(_, _, uid)| uid != set.uid());
