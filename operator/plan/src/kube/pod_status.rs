@@ -29,6 +29,12 @@ pub(crate) fn readiness_changed_at(pod: &Pod) -> Option<Timestamp> {
     Some(ready.last_transition_time.as_ref()?.0)
 }
 
+/// Whether one of the pods has started, or become ready or not ready, at this time or later.
+pub(crate) fn readiness_changed_since(pods: &[Pod], time: Timestamp) -> bool {
+    let mut changes = pods.iter().filter_map(readiness_changed_at);
+    changes.any(|changed| changed >= time)
+}
+
 /// Whether the pod has a node.
 pub(crate) fn is_scheduled(pod: &Pod) -> bool {
     pod_condition(pod, "PodScheduled").is_some_and(|(status, _, _)| status == "True")

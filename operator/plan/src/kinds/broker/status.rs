@@ -106,14 +106,7 @@ impl Pass<'_> {
     /// The cause for a broker without a recent answer. `part` is what the operator polls.
     pub(super) fn failed_poll(self, part: &str, failure: &ReadFailure) -> RootCause {
         // The interfaces of a node open one after another.
-        let is_new = |since| self.now.duration_since(since) <= ANSWER_AGE_MAX;
-        if self
-            .observed
-            .pods
-            .iter()
-            .filter_map(pod_status::readiness_changed_at)
-            .any(is_new)
-        {
+        if pod_status::readiness_changed_since(&self.observed.pods, self.now - ANSWER_AGE_MAX) {
             return self.cause(Reason::Starting, format!("{part} is starting"));
         }
         let reason = match failure {

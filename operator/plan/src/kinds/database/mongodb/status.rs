@@ -277,14 +277,8 @@ impl View<'_> {
     }
 
     fn without_primary(self, group: Group<'_>) -> RootCause {
-        let is_new = |since| self.pass.now.duration_since(since) <= ANSWER_AGE_MAX;
-        let has_new_pod = self
-            .pass
-            .observed
-            .pods
-            .iter()
-            .filter_map(pod_status::readiness_changed_at)
-            .any(is_new);
+        let recently = self.pass.now - ANSWER_AGE_MAX;
+        let has_new_pod = pod_status::readiness_changed_since(&self.pass.observed.pods, recently);
         let failure = |node: &Node| match node {
             Node::Silent(failure) => Some(failure.clone()),
             Node::Empty | Node::Configured { .. } => None,
