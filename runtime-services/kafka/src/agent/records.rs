@@ -63,7 +63,7 @@ impl Agent {
                 // Also after a failure, because the next call would repeat these.
                 let deleted = self.delete(topic, deletable(&taken, &results));
                 if let Err(error) = &deleted {
-                    // The caller gets only one error, and that of a copy comes first.
+                    // If a copy has failed too, the caller gets only that error.
                     tracing::warn!(%error, "failed to delete requeued dead letters, so they may return twice");
                 }
                 for copy in results {

@@ -1,4 +1,4 @@
-//! A database with ten times the data needs no more memory, and about ten times as long.
+//! A database with ten times the data needs about the same memory, and at most twenty times as long.
 //!
 //! Each engine runs twice, with a small and a large amount of rows. While a ledger writes, it gets new
 //! members, loses its primary during an import, makes a backup, and is restored.
@@ -42,13 +42,13 @@ struct Costs {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "takes half an hour: cargo xtask soak sizes"]
+#[ignore = "takes ten minutes or more: cargo xtask soak sizes"]
 async fn postgres_grows_linearly() -> Result<()> {
     Box::pin(compare::<Postgres>()).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "takes an hour or more: cargo xtask soak sizes"]
+#[ignore = "takes twenty minutes or more: cargo xtask soak sizes"]
 async fn mongodb_grows_linearly() -> Result<()> {
     Box::pin(compare::<MongoDb>()).await
 }
