@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 pub use self::{
     backups::{Backups, BackupsStatus, RestoreDrill, S3Store, Store, VolumeStore},
     mongodb::{KeyField, MongoDb, ShardedCollection, ShardingStatus},
-    restores::{OldData, RestoreRecord, RestoreStep},
+    restores::{CatchUp, OldData, RestoreRecord, RestoreStep},
 };
 use crate::{
     Quantity,
@@ -275,6 +275,9 @@ crate::status! {
         /// The running or the last restore.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub restore: Option<RestoreRecord>,
+        /// Present while the undo of a restore waits for a standby of a PostgreSQL.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub catch_up: Option<CatchUp>,
         /// Data that restores have replaced. It stays until they are confirmed.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pub old_data: Vec<OldData>,

@@ -700,6 +700,31 @@ spec:
                 items:
                   type: string
                 type: array
+              catchUp:
+                description: Present while the undo of a restore waits for a standby of a PostgreSQL.
+                properties:
+                  copyPercent:
+                    description: The furthest that a copy of the data has come. Absent before the first copy.
+                    format: uint8
+                    maximum: 255.0
+                    minimum: 0.0
+                    type: integer
+                  progressAt:
+                    description: When the wait began, or when `copyPercent` last rose.
+                    format: date-time
+                    type: string
+                  restarts:
+                    description: Restarts that the primary and the standby had together at `progressAt`.
+                    format: int32
+                    type: integer
+                  uid:
+                    description: UID of the Restore that waits.
+                    type: string
+                required:
+                - progressAt
+                - restarts
+                - uid
+                type: object
               cause:
                 description: Root cause while the object is not ready. Absent when it is ready.
                 properties:

@@ -5,6 +5,21 @@ use k8s_openapi::jiff::civil::DateTime;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+/// Progress of a standby that catches up with the primary before an undo.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CatchUp {
+    /// UID of the Restore that waits.
+    pub uid: String,
+    /// When the wait began, or when `copyPercent` last rose.
+    pub progress_at: Time,
+    /// The furthest that a copy of the data has come. Absent before the first copy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub copy_percent: Option<u8>,
+    /// Restarts that the primary and the standby had together at `progressAt`.
+    pub restarts: i32,
+}
+
 /// Progress of a restore.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]

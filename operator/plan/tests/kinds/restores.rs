@@ -146,12 +146,14 @@ fn a_removed_standby_catches_up_before_its_old_data_comes_back() {
 #[test]
 fn an_undo_waits_for_a_long_copy_and_a_restart_but_not_for_a_primary_that_never_starts() {
     let mut nodes = Nodes::undoing();
-    nodes.simulation.now += jiff::SignedDuration::from_mins(30);
+    nodes.simulation.now += jiff::SignedDuration::from_hours(1);
+    nodes.answer(|primary, _| primary.copy_percent = Some(90));
+    assert_eq!(nodes.settle(), [""; 0]);
     nodes.answer(|_, _| ());
     assert_eq!(nodes.settle(), [""; 0]);
     nodes.unready.push(0);
     assert_eq!(nodes.settle(), [""; 0]);
-    nodes.crash("hold-0", 1);
+    nodes.crash("hold-0", 5);
     assert_eq!(nodes.settle(), [""; 0]);
     nodes.simulation.now += jiff::SignedDuration::from_mins(3);
     assert_eq!(nodes.settle(), ["stop 0", "stop 2", "job"]);
@@ -173,13 +175,32 @@ fn an_undo_does_not_wait_for_a_node_that_crashes_again_and_again() {
 }
 
 #[test]
-fn after_an_hour_an_undo_only_waits_for_a_copy() {
+fn restarts_before_the_last_progress_do_not_end_the_wait_of_an_undo() {
     let mut nodes = Nodes::undoing();
-    nodes.simulation.now += jiff::SignedDuration::from_hours(1);
-    nodes.answer(|primary, _| primary.copy_percent = Some(80));
-    assert_eq!(nodes.settle(), [""; 0]);
+    nodes.crash("hold-pg2-0", 7);
+    nodes.answer(|primary, _| primary.copy_percent = Some(10));
+    nodes.simulation.tier.status = Some(nodes.simulation.plan().status);
+    nodes.simulation.now += jiff::SignedDuration::from_mins(10);
+    nodes.answer(|_, _| ());
+    for (restarts, begins) in [(9, false), (10, true)] {
+        nodes.crash("hold-pg2-0", restarts);
+        let status = nodes.simulation.plan().status;
+        assert_eq!(status.restore.is_some(), begins, "{restarts}");
+    }
+}
+
+#[test]
+fn an_undo_waits_for_an_hour_after_the_furthest_copy() {
+    let mut nodes = Nodes::undoing();
+    // The first copy fails, and the second one does not get as far.
+    for (minutes, percent) in [(90, Some(80)), (59, None), (1, Some(20))] {
+        nodes.simulation.now += jiff::SignedDuration::from_mins(minutes);
+        nodes.answer(|primary, _| primary.copy_percent = percent);
+        assert_eq!(nodes.settle(), [""; 0], "{percent:?}");
+    }
     nodes.answer(|_, _| ());
     assert_eq!(nodes.settle(), ["stop 0", "stop 2", "job"]);
+    assert_eq!(nodes.simulation.plan().status.catch_up, None);
 }
 
 #[test]

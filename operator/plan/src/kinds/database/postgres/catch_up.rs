@@ -1,40 +1,61 @@
 //! How long an undo waits for the standby that has the old data.
 //!
-//! An undo runs on the node that has the old data, and keeps what it replaces there. So a standby first catches
-//! up with the primary, also one that was removed. Otherwise a second undo would bring its outdated copy back.
+//! An undo runs on the node that has the old data, and keeps what it replaces there. If that node is a standby,
+//! it first catches up with the primary. Otherwise a second undo would bring its outdated copy back.
 //!
 //! A broken node must not block the undo, because the restore may be what has broken it. An undo that stops
 //! waiting loses nothing: the primary then sets its own data aside.
+//!
+//! A copy can take hours. So times and restarts count from its last progress, which the status records.
 
 use jiff::{SignedDuration, Timestamp};
-use orlop_crds::{Reason, Restore};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use orlop_crds::{Reason, database_tier::CatchUp};
 
 use super::status::View;
-use crate::kube::pod_status;
+use crate::{kinds::database::backup::restores, kube::pod_status};
 
 /// A node that only restarts is back within this time.
 const RESTART_TIME: SignedDuration = SignedDuration::from_mins(3);
-/// After this time, an undo only waits for a copy that still runs.
-const WAIT_MAX: SignedDuration = SignedDuration::from_hours(1);
-/// A container with fewer restarts gets another attempt.
-const RESTARTS_MAX: i32 = 3;
+/// Time for a standby to begin its copy, or to replay the log after it.
+const FOLLOW_TIME: SignedDuration = SignedDuration::from_hours(1);
+/// A node may be ready between its crashes, so their number shows that it is broken.
+const RESTARTS_WHEN_BROKEN: i32 = 3;
 
-/// Whether the standby has caught up, or cannot be expected to.
-pub(super) fn has_ended(view: &View<'_>, undo: &Restore, standby: u8) -> bool {
-    if view.pass.is_ready(standby) && view.state.voters.contains(&standby) {
-        return true;
+/// The record of the wait after this pass. `None` if the next Restore need not wait, or there is none.
+pub(super) fn wait(view: &View<'_>) -> Option<CatchUp> {
+    let (pass, recorded) = (view.pass, &view.pass.postgres.recorded);
+    let (undo, record) = restores::next(recorded.restore.as_ref(), pass.observed)?;
+    let (primary, standby) = (view.last_primary(), pass.node_of_undo(undo)?);
+    if standby == primary || (pass.is_ready(standby) && view.state.voters.contains(&standby)) {
+        return None;
     }
-    let created = undo.metadata.creation_timestamp.as_ref();
-    let waited = created.map_or(SignedDuration::ZERO, |time| view.now.duration_since(time.0));
-    // The node that sends a copy reports it.
-    let is_copying = view.states().any(|state| state.copy_percent.is_some());
-    if waited >= WAIT_MAX && !is_copying {
-        return true;
-    }
+    let pods = [primary, standby].map(|node| pass.pod(node));
+    let containers = pods.into_iter().flatten().flat_map(pod_status::containers);
+    let restarts: i32 = containers.map(|container| container.restart_count).sum();
+    let copy_percent = view.copy_percent();
+    let wait = match &recorded.catch_up {
+        Some(last) if last.uid == record.uid && copy_percent <= last.copy_percent => CatchUp {
+            // A new pod counts from zero.
+            restarts: restarts.min(last.restarts),
+            ..last.clone()
+        },
+        _ => CatchUp {
+            uid: record.uid,
+            progress_at: Time(view.now),
+            copy_percent,
+            restarts,
+        },
+    };
+    let waited = view.now.duration_since(wait.progress_at.0);
+    let is_stalled = waited >= FOLLOW_TIME && copy_percent.is_none();
     // A standby is not ready during its whole copy, so only for the primary is that a failure.
-    let primary = view.last_primary();
-    waited >= RESTART_TIME
-        && (stays_unready(view, primary) || cannot_run(view, primary) || cannot_run(view, standby))
+    let is_broken = restarts - wait.restarts >= RESTARTS_WHEN_BROKEN
+        || stays_unready(view, primary)
+        || cannot_start(view, primary)
+        || cannot_start(view, standby);
+    let gives_up = is_stalled || (is_broken && waited >= RESTART_TIME);
+    (!gives_up).then_some(wait)
 }
 
 fn stays_unready(view: &View<'_>, node: u8) -> bool {
@@ -50,20 +71,11 @@ fn unready_since(view: &View<'_>, node: u8) -> Option<Timestamp> {
     pod_status::readiness_changed_at(pod)
 }
 
-/// Whether the node crashes again and again, or lacks something for its start, such as an image or a machine.
-fn cannot_run(view: &View<'_>, node: u8) -> bool {
-    let mut containers = view
-        .pass
-        .pod(node)
-        .into_iter()
-        .flat_map(pod_status::containers);
+/// Whether the node lacks something for its start, such as an image or a machine.
+fn cannot_start(view: &View<'_>, node: u8) -> bool {
     match view.failure(node).map(|cause| cause.reason) {
-        // A probe also fails during each start and copy.
-        None | Some(Reason::ProbeFailing) => false,
-        // The node may be ready between its crashes, so their number decides.
-        Some(Reason::CrashLooping | Reason::OutOfMemory) => {
-            containers.any(|container| container.restart_count >= RESTARTS_MAX)
-        }
+        // A probe also fails during each start and copy, and crashes are counted.
+        None | Some(Reason::ProbeFailing | Reason::CrashLooping | Reason::OutOfMemory) => false,
         Some(reason) => {
             !reason.is_transient()
                 && (unready_since(view, node).is_none() || stays_unready(view, node))

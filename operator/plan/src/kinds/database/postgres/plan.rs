@@ -11,6 +11,7 @@ use serde_json::json;
 
 use super::{
     build::Builder,
+    catch_up,
     first_node::FirstNode,
     flows,
     nodes::{Layout, Turn},
@@ -72,6 +73,7 @@ pub(crate) fn plan(pass: Pass<'_>, now: Timestamp) -> Report<DatabaseTierStatus>
     let mut status = DatabaseTierStatus {
         old_data: restoring::old_data(pass, restore.as_ref(), reading),
         restore,
+        catch_up: catch_up::wait(&view),
         flows: flows::of(pass),
         ..view.status(&runner.image)
     };

@@ -77,7 +77,7 @@ fn begin(view: &View<'_>) -> Option<RestoreRecord> {
             return Some(record);
         }
     }
-    (record.node == primary || catch_up::has_ended(view, restore, record.node)).then_some(record)
+    catch_up::wait(view).is_none().then_some(record)
 }
 
 /// The Job that must stay: while it runs, and for its log after a failure.

@@ -143,7 +143,12 @@ impl View<'_> {
         Some(cause.with_fix(Fix::change(field, Reason::InvalidSpec.fix())))
     }
 
-    pub(super) fn states(&self) -> impl Iterator<Item = &NodeState> {
+    /// How far the copy for a standby has come, while one runs. The primary reports it.
+    pub(super) fn copy_percent(&self) -> Option<u8> {
+        self.states().find_map(|node| node.copy_percent)
+    }
+
+    fn states(&self) -> impl Iterator<Item = &NodeState> {
         self.reading.iter().flat_map(|it| it.nodes.values())
     }
 
@@ -278,8 +283,7 @@ impl View<'_> {
             ),
             None => (Reason::Starting, "the primary is starting"),
         };
-        let copy = self.states().find_map(|state| state.copy_percent);
-        let message = copy.map_or_else(
+        let message = self.copy_percent().map_or_else(
             || message.to_owned(),
             |percent| format!("a standby has copied {percent} % of the data"),
         );
