@@ -9,7 +9,7 @@ use std::{
 use orlop_contract::worker::{BrokerError, BrokerErrorKind};
 use rdkafka::{
     ClientConfig, ClientContext,
-    consumer::ConsumerContext,
+    consumer::{BaseConsumer, ConsumerContext},
     error::{KafkaError, RDKafkaErrorCode},
     message::{Header, Headers as _, OwnedHeaders, OwnedMessage},
     producer::FutureProducer,
@@ -105,15 +105,15 @@ pub(crate) struct LastError(Arc<Mutex<Option<(Instant, BrokerError)>>>);
 impl LastError {
     /// Why a call has failed.
     pub(crate) fn explain(&self, error: &KafkaError) -> BrokerError {
+        // Kafka's answer needs no other explanation.
+        let cause = self.recent().filter(|_| !is_answer(error));
+        cause.unwrap_or_else(|| describe(error))
+    }
+
+    pub(crate) fn recent(&self) -> Option<BrokerError> {
         let last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        // The library's own errors have negative numbers. Kafka's answer needs no other explanation.
-        let is_answer = error
-            .rdkafka_error_code()
-            .is_some_and(|code| code as i32 > 0);
-        match &*last {
-            Some((at, cause)) if !is_answer && at.elapsed() < ERROR_VALID_FOR => cause.clone(),
-            _ => describe(error),
-        }
+        let (at, error) = last.as_ref()?;
+        (at.elapsed() < ERROR_VALID_FOR).then(|| error.clone())
     }
 }
 
@@ -132,6 +132,23 @@ impl ClientContext for LastError {
 }
 
 impl ConsumerContext for LastError {}
+
+/// Passes the waiting errors of a client to its context. They would accumulate otherwise.
+pub(crate) fn take_events(client: &BaseConsumer<LastError>) {
+    /// Far more than arise between two calls.
+    const EVENTS_MAX: usize = 100;
+    let events = std::iter::from_fn(|| client.poll(Duration::from_millis(1)));
+    for error in events.take(EVENTS_MAX).filter_map(Result::err) {
+        tracing::debug!(%error, "error of the Kafka client");
+    }
+}
+
+/// Whether the error comes from Kafka. The library's own errors have negative numbers.
+pub(crate) fn is_answer(error: &KafkaError) -> bool {
+    error
+        .rdkafka_error_code()
+        .is_some_and(|code| code as i32 > 0)
+}
 
 /// An error without times and counters, as a status needs it.
 pub(crate) fn describe(error: &KafkaError) -> BrokerError {

@@ -7,14 +7,16 @@
 use std::time::Duration;
 
 use rdkafka::{
-    ClientConfig, Message as _,
+    Message as _,
     error::{KafkaResult, RDKafkaErrorCode},
     message::{Header, OwnedHeaders, OwnedMessage},
     producer::FutureRecord,
 };
-use tokio::sync::OnceCell;
 
-use crate::client::{Cluster, LastError, Producer, headers};
+use crate::{
+    client::{Cluster, LastError, Producer, headers},
+    replaceable::Replaceable,
+};
 
 /// Kafka refuses a whole batch that exceeds the limit of its topic. No usual limit is below this size, so only
 /// larger records are refused, and each of them is a batch of its own.
@@ -23,26 +25,21 @@ const BATCH_BYTES_MAX: usize = 16 << 10;
 const UNCOMPRESSED_BYTES_MAX: &str = "1000000000";
 
 pub(crate) struct Copier {
-    plain: Producer,
-    /// Created at its first use, because it is rarely needed and has its own threads and connections.
-    compressing: OnceCell<Producer>,
-    compressing_config: ClientConfig,
+    plain: Replaceable<Producer>,
+    compressing: Replaceable<Producer>,
 }
 
 impl Copier {
-    pub(crate) fn new(cluster: &Cluster, name: &str, errors: LastError) -> KafkaResult<Self> {
+    pub(crate) fn new(cluster: &Cluster, name: &str, errors: LastError) -> Self {
         let mut config = cluster.producer(name);
         config.set("batch.size", BATCH_BYTES_MAX.to_string());
-        let plain = config.create_with_context(errors)?;
+        let plain = Replaceable::new(config.clone(), errors.clone());
         config
             .set("compression.type", "gzip")
             .set("compression.level", "9")
             .set("message.max.bytes", UNCOMPRESSED_BYTES_MAX);
-        Ok(Self {
-            plain,
-            compressing: OnceCell::new(),
-            compressing_config: config,
-        })
+        let compressing = Replaceable::new(config, errors);
+        Self { plain, compressing }
     }
 
     /// Publishes the key, the value and the headers. `own` replaces the headers that Orlop has added before.
@@ -79,12 +76,7 @@ impl Copier {
         if !is_too_large(&sent) {
             return sent;
         }
-        let create = async || {
-            self.compressing_config
-                .create_with_context(LastError::default())
-        };
-        let compressing = self.compressing.get_or_try_init(create).await?;
-        send(compressing, record, topic, headers).await
+        send(&self.compressing, record, topic, headers).await
     }
 }
 
@@ -103,7 +95,7 @@ pub(crate) fn is_too_large(sent: &KafkaResult<()>) -> bool {
 }
 
 async fn send(
-    producer: &Producer,
+    producer: &Replaceable<Producer>,
     record: &OwnedMessage,
     topic: &str,
     headers: Option<OwnedHeaders>,
@@ -114,6 +106,10 @@ async fn send(
         headers,
         ..FutureRecord::to(topic)
     };
-    let sent = producer.send(copy, Duration::ZERO).await;
-    sent.map(drop).map_err(|(error, _)| error)
+    producer
+        .call_async(|producer| async move {
+            let sent = producer.send(copy, Duration::ZERO).await;
+            sent.map(drop).map_err(|(error, _)| error)
+        })
+        .await
 }

@@ -1,6 +1,13 @@
 //! Kafka as the broker for the events of an API.
 
-use std::{fmt, time::Duration};
+use std::{
+    fmt,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use futures::future::BoxFuture;
 use orlop_api::events::{Broker, BrokerError, Connection, Message, Outcome, Receipt};
@@ -29,14 +36,21 @@ impl Broker for Topics {
                 .producer("orlop-api")
                 .create_with_context(LastError::default())
             {
-                Ok(producer) => Ok(Box::new(Producing(producer)) as Box<dyn Connection>),
+                Ok(producer) => Ok(Box::new(Producing {
+                    producer,
+                    has_timed_out: Arc::default(),
+                }) as Box<dyn Connection>),
                 Err(error) => Err(BrokerError::Connect(error.into())),
             }
         })
     }
 }
 
-struct Producing(Producer);
+struct Producing {
+    producer: Producer,
+    /// The producer may have [forgotten all nodes](crate::replaceable), so the API must create a new one.
+    has_timed_out: Arc<AtomicBool>,
+}
 
 impl fmt::Debug for Producing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -46,7 +60,8 @@ impl fmt::Debug for Producing {
 
 impl Connection for Producing {
     fn is_connected(&self) -> bool {
-        self.0.client().fatal_error().is_none()
+        self.producer.client().fatal_error().is_none()
+            && !self.has_timed_out.load(Ordering::Relaxed)
     }
 
     fn is_blocked(&self) -> bool {
@@ -54,13 +69,16 @@ impl Connection for Producing {
     }
 
     fn send(&self, message: Message) -> BoxFuture<'static, Receipt> {
-        let producer = self.0.clone();
+        let (producer, has_timed_out) = (self.producer.clone(), Arc::clone(&self.has_timed_out));
         Box::pin(async move {
             let sent = send(&producer, &message).await;
             let outcome = match sent.map_err(|error| client::describe(&error)) {
                 Ok(()) => Outcome::Confirmed,
                 Err(error) if error.kind == BrokerErrorKind::QueueMissing => Outcome::Unroutable,
-                Err(error) if error.kind == BrokerErrorKind::Unreachable => Outcome::Unknown,
+                Err(error) if error.kind == BrokerErrorKind::Unreachable => {
+                    has_timed_out.store(true, Ordering::Relaxed);
+                    Outcome::Unknown
+                }
                 Err(error) => {
                     let (topic, error) = (&message.queue, error.message);
                     tracing::warn!(topic, error, "Kafka has refused an event");

@@ -7,6 +7,9 @@ mod agent;
 mod client;
 mod copier;
 mod events;
+mod replaceable;
+#[cfg(test)]
+mod scripted_node;
 mod worker;
 
 use std::process::ExitCode;

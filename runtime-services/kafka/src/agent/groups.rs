@@ -7,13 +7,16 @@ use std::{
 };
 
 use rdkafka::{
-    Offset,
+    ClientConfig, Offset,
     consumer::{BaseConsumer, CommitMode, Consumer as _},
     error::KafkaResult,
 };
 
-use super::{Agent, Extent, TIMEOUT, list, offsets, take_events};
-use crate::client::LastError;
+use super::{Agent, Extent, TIMEOUT, list, offsets};
+use crate::{
+    client::{LastError, take_events},
+    replaceable::Replaceable,
+};
 
 /// Time after which the client of a group is closed if nobody has asked for the group.
 const IDLE_MAX: Duration = Duration::from_mins(1);
@@ -26,7 +29,7 @@ pub(super) struct Groups(Mutex<HashMap<String, (Instant, Arc<Group>)>>);
 
 struct Group {
     /// Reads the positions. It never joins the group, so it takes no partitions from the workers.
-    client: BaseConsumer<LastError>,
+    reader: Replaceable<BaseConsumer<LastError>>,
     /// The last small lag of each topic and partition.
     tails: Mutex<HashMap<(String, i32), Tail>>,
 }
@@ -52,13 +55,17 @@ impl Agent {
         name: &str,
         extents: &[Extent],
     ) -> KafkaResult<Progress> {
-        let group = self.group(name)?;
-        take_events(&group.client);
+        let group = self.group(name);
+        let client = group.reader.client()?;
+        take_events(&client);
         let all = list(
             topic,
             extents.iter().map(|it| (it.partition, Offset::Invalid)),
         )?;
-        let positions = offsets(&group.client.committed_offsets(all, TIMEOUT)?)?;
+        let positions = group
+            .reader
+            .call(|client| client.committed_offsets(all, TIMEOUT))?;
+        let positions = offsets(&positions)?;
         let new = extents
             .iter()
             .zip(&positions)
@@ -67,7 +74,7 @@ impl Agent {
         let new = list(topic, new)?;
         // Kafka refuses it while the group has members, and they choose their start themselves.
         if new.count() > 0 {
-            group.client.commit(&new, CommitMode::Async)?;
+            client.commit(&new, CommitMode::Async)?;
         }
         let mut progress = Progress::default();
         for (extent, position) in extents.iter().zip(positions) {
@@ -110,12 +117,12 @@ impl Agent {
         Ok(has_records.unwrap_or(true))
     }
 
-    fn group(&self, name: &str) -> KafkaResult<Arc<Group>> {
+    fn group(&self, name: &str) -> Arc<Group> {
         let mut groups = self.groups.0.lock().unwrap_or_else(PoisonError::into_inner);
         let group = match groups.remove(name) {
             Some((_, group)) => group,
             None => Arc::new(Group {
-                client: self.consumer(name)?,
+                reader: Replaceable::new(self.consumer_config(name), self.errors.clone()),
                 tails: Mutex::default(),
             }),
         };
@@ -125,20 +132,20 @@ impl Agent {
         // Closing a client can wait for Kafka, so other calls must not wait for it.
         drop(groups);
         drop(idle);
-        Ok(group)
+        group
     }
 
-    /// A consumer that commits nothing by itself, and reports the end of a partition.
-    pub(super) fn consumer(&self, group: &str) -> KafkaResult<BaseConsumer<LastError>> {
-        self.cluster
-            .config("orlop-agent")
+    /// Settings of a consumer that commits nothing by itself, and reports the end of a partition.
+    pub(super) fn consumer_config(&self, group: &str) -> ClientConfig {
+        let mut config = self.cluster.config("orlop-agent");
+        config
             .set("group.id", group)
             .set("enable.auto.commit", "false")
             .set("enable.partition.eof", "true")
             .set("auto.offset.reset", "earliest")
             .set("queued.max.messages.kbytes", "4096")
             .set("fetch.max.bytes", "4194304")
-            .set("fetch.wait.max.ms", "10")
-            .create_with_context(self.errors.clone())
+            .set("fetch.wait.max.ms", "10");
+        config
     }
 }

@@ -26,6 +26,7 @@ use rdkafka::{
     admin::{AdminClient, AdminOptions},
     consumer::{BaseConsumer, Consumer as _},
     error::{KafkaError, KafkaResult},
+    metadata::Metadata,
     topic_partition_list::TopicPartitionListElem,
 };
 use sha2::{Digest as _, Sha256};
@@ -33,7 +34,10 @@ use tokio::{runtime::Handle, sync::Semaphore};
 use tokio_util::sync::CancellationToken;
 
 use self::groups::Groups;
-use crate::client::{Cluster, LastError};
+use crate::{
+    client::{Cluster, LastError, take_events},
+    replaceable::Replaceable,
+};
 
 /// Time limit of one question to Kafka. The operator asks again every second.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -61,9 +65,9 @@ pub(crate) struct Args {
 
 struct Agent {
     cluster: Cluster,
-    admin: AdminClient<LastError>,
+    admin: Replaceable<AdminClient<LastError>>,
     /// Reads metadata and offsets. It belongs to no group.
-    reader: BaseConsumer<LastError>,
+    reader: Replaceable<BaseConsumer<LastError>>,
     groups: Groups,
     errors: LastError,
     /// Hash of the header with the token. The time of a comparison of hashes reveals nothing.
@@ -79,8 +83,8 @@ pub(crate) async fn serve(
 ) -> anyhow::Result<()> {
     let (errors, config) = (LastError::default(), cluster.config("orlop-agent"));
     let agent = Arc::new(Agent {
-        admin: config.create_with_context(errors.clone())?,
-        reader: config.create_with_context(errors.clone())?,
+        admin: Replaceable::new(config.clone(), errors.clone()),
+        reader: Replaceable::new(config, errors.clone()),
         cluster,
         groups: Groups::default(),
         errors,
@@ -88,6 +92,8 @@ pub(crate) async fn serve(
         calls: Arc::new(Semaphore::new(CALLS_MAX)),
         runtime: Handle::current(),
     });
+    // Wrong settings end the program at its start.
+    agent.reader.client()?;
     let routes = Router::new()
         .route(StateRequest::PATH, post(state))
         .route(Declare::PATH, post(declare))
@@ -144,24 +150,17 @@ async fn call<T: Send + 'static>(
         let permit = permit.map_err(|_| other("the agent has too many calls".to_owned()))?;
         let thread = tokio::task::spawn_blocking(move || {
             let _permit = permit;
-            let result = work(&agent);
-            take_events(&agent.reader);
+            let result = agent.reader.client().and_then(|reader| {
+                let result = work(&agent);
+                take_events(&reader);
+                result
+            });
             result.map_err(|error| agent.errors.explain(&error))
         });
         thread.await.map_err(|error| other(error.to_string()))?
     };
     let result = result.await.map(Json);
     result.map_err(|error| (StatusCode::BAD_GATEWAY, Json(error)))
-}
-
-/// Passes the waiting errors of a client to its context. They would accumulate otherwise.
-fn take_events(client: &BaseConsumer<LastError>) {
-    /// Far more than arise between two calls.
-    const EVENTS_MAX: usize = 100;
-    let events = std::iter::from_fn(|| client.poll(Duration::from_millis(1)));
-    for error in events.take(EVENTS_MAX).filter_map(Result::err) {
-        tracing::debug!(%error, "error of the Kafka client");
-    }
 }
 
 fn admin_options(timeout: Duration) -> AdminOptions {
@@ -178,13 +177,32 @@ struct Extent {
 }
 
 impl Agent {
+    /// The nodes, and one topic or all.
+    fn metadata(&self, topic: Option<&str>) -> KafkaResult<Metadata> {
+        self.reader
+            .call(|reader| reader.fetch_metadata(topic, TIMEOUT))
+    }
+
+    /// Sends a request of the admin client, and waits for its answer.
+    fn administer<T>(
+        &self,
+        request: impl AsyncFnOnce(&AdminClient<LastError>) -> KafkaResult<T>,
+    ) -> KafkaResult<T> {
+        self.admin
+            .call(|admin| self.runtime.block_on(request(admin)))
+    }
+
     /// The extents of all partitions of a topic, with two requests to each node.
     fn extents(&self, topic: &str, partitions: u32) -> KafkaResult<Vec<Extent>> {
         let numbers = 0..partitions.cast_signed();
         // Kafka takes these two special offsets as times.
         let [starts, ends] = [Offset::Beginning, Offset::End].map(|time| {
             let list = list(topic, numbers.clone().map(|number| (number, time)))?;
-            offsets(&self.reader.offsets_for_times(list, TIMEOUT)?)
+            offsets(
+                &self
+                    .reader
+                    .call(|reader| reader.offsets_for_times(list, TIMEOUT))?,
+            )
         });
         let pairs = starts?.into_iter().zip(ends?);
         let extent = |(partition, (start, end)): (i32, (Option<i64>, Option<i64>))| {

@@ -7,12 +7,12 @@ use futures::future::join_all;
 use orlop_contract::kafka::{GROUP_HEADER, Purpose, Record, Visit, Visited};
 use rdkafka::{
     Message as _, Offset,
-    consumer::Consumer as _,
+    consumer::{BaseConsumer, Consumer as _},
     error::{KafkaError, KafkaResult, RDKafkaErrorCode},
     message::OwnedMessage,
 };
 
-use super::{Agent, CHANGE_TIMEOUT, Extent, TIMEOUT, admin_options, list, offsets};
+use super::{Agent, CHANGE_TIMEOUT, Extent, admin_options, list, offsets};
 use crate::{
     client,
     copier::{Copier, is_large, is_too_large},
@@ -34,7 +34,7 @@ enum Copied {
 impl Agent {
     pub(super) fn visit(&self, visit: &Visit) -> KafkaResult<Visited> {
         let topic = visit.topic.as_str();
-        let metadata = self.reader.fetch_metadata(Some(topic), TIMEOUT)?;
+        let metadata = self.metadata(Some(topic))?;
         let partitions = metadata
             .topics()
             .first()
@@ -89,7 +89,7 @@ impl Agent {
     ) -> KafkaResult<Vec<KafkaResult<Copied>>> {
         /// `join_all` starts only so many futures in their order.
         const IN_ORDER_MAX: usize = 30;
-        let copier = Copier::new(&self.cluster, "orlop-agent", self.errors.clone())?;
+        let copier = Copier::new(&self.cluster, "orlop-agent", self.errors.clone());
         let copy = async |record| {
             let failed_in = client::header(record, GROUP_HEADER);
             let group = groups
@@ -125,8 +125,8 @@ impl Agent {
         let ends: BTreeMap<_, _> = records.into_iter().map(after).collect();
         if !ends.is_empty() {
             let options = admin_options(CHANGE_TIMEOUT);
-            let deleted = self.admin.delete_records(&list(topic, ends)?, &options);
-            offsets(&self.runtime.block_on(deleted)?)?;
+            let ends = list(topic, ends)?;
+            offsets(&self.administer(async |admin| admin.delete_records(&ends, &options).await)?)?;
         }
         Ok(())
     }
@@ -139,7 +139,9 @@ impl Agent {
     ) -> KafkaResult<impl Iterator<Item = KafkaResult<OwnedMessage>> + use<>> {
         let extents = extents.iter().filter(|it| it.end > it.start);
         let mut ends: BTreeMap<_, _> = extents.clone().map(|it| (it.partition, it.end)).collect();
-        let consumer = self.consumer("orlop-agent")?;
+        let consumer: BaseConsumer<_> = self
+            .consumer_config("orlop-agent")
+            .create_with_context(self.errors.clone())?;
         let starts = extents.map(|it| (it.partition, Offset::Offset(it.start)));
         consumer.assign(&list(topic, starts)?)?;
         Ok(std::iter::from_fn(move || {

@@ -6,7 +6,6 @@ use rdkafka::{
         AlterConfig, ConfigResource, ConfigSource, NewPartitions, NewTopic, ResourceSpecifier,
         TopicReplication,
     },
-    consumer::Consumer as _,
     error::{KafkaError, KafkaResult, RDKafkaErrorCode},
     metadata::{MetadataPartition, MetadataTopic},
 };
@@ -23,7 +22,7 @@ impl Agent {
         // A pool needs one topic. A cluster that others share may have thousands.
         let only = request.topics.first().filter(|_| request.group.is_some());
         let only = only.map(String::as_str);
-        let metadata = self.reader.fetch_metadata(only, TIMEOUT)?;
+        let metadata = self.metadata(only)?;
         let is_behind =
             |it: &&MetadataPartition| it.leader() < 0 || it.isr().len() < it.replicas().len();
         let partitions = metadata.topics().iter().flat_map(MetadataTopic::partitions);
@@ -85,11 +84,9 @@ impl Agent {
             .copied()
             .map(ResourceSpecifier::Topic)
             .collect();
-        let described = self
-            .admin
-            .describe_configs(&topics, &admin_options(TIMEOUT));
-        let described = self.runtime.block_on(described)?.into_iter();
-        described
+        let options = admin_options(TIMEOUT);
+        self.administer(async |admin| admin.describe_configs(&topics, &options).await)?
+            .into_iter()
             .map(|it| it.map_err(KafkaError::AdminOp))
             .collect()
     }
@@ -118,7 +115,7 @@ impl Agent {
     fn create_or_change(&self, declare: &Declare) -> KafkaResult<()> {
         let (name, options) = (declare.topic.as_str(), admin_options(CHANGE_TIMEOUT));
         let retention = declare.retention_millis.value().to_string();
-        let metadata = self.reader.fetch_metadata(Some(name), TIMEOUT)?;
+        let metadata = self.metadata(Some(name))?;
         let existing = metadata
             .topics()
             .first()
@@ -134,9 +131,8 @@ impl Agent {
             if declare.is_for_dead_letters {
                 topic = topic.set("max.message.bytes", RECORD_BYTES_MAX);
             }
-            let created = self
-                .runtime
-                .block_on(self.admin.create_topics([&topic], &options));
+            let created =
+                self.administer(async |admin| admin.create_topics([&topic], &options).await);
             return first_error(created?, RDKafkaErrorCode::TopicAlreadyExists);
         }
         // The operator's last answer may be from before somebody else created the topic. So only the
@@ -144,9 +140,8 @@ impl Agent {
         let partitions = declare.partitions.declared();
         if let Some(partitions) = partitions.filter(|wanted| count(existing) < *wanted) {
             let more = NewPartitions::new(name, partitions as usize);
-            let added = self
-                .runtime
-                .block_on(self.admin.create_partitions([&more], &options));
+            let added =
+                self.administer(async |admin| admin.create_partitions([&more], &options).await);
             // Kafka answers so if the topic has this number already.
             first_error(added?, RDKafkaErrorCode::InvalidPartitions)?;
         }
@@ -161,9 +156,7 @@ impl Agent {
             change = change.set(&entry.name, entry.value.as_deref().unwrap_or_default());
         }
         let change = change.set(RETENTION, &retention);
-        let changed = self
-            .runtime
-            .block_on(self.admin.alter_configs([&change], &options));
+        let changed = self.administer(async |admin| admin.alter_configs([&change], &options).await);
         first_error(changed?, RDKafkaErrorCode::NoError)
     }
 }

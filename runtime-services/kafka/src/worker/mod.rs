@@ -8,10 +8,12 @@
 //! scaling and releases repeat no job.
 
 mod lane;
+mod reach;
 
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
+    thread::JoinHandle,
     time::{Duration, Instant},
 };
 
@@ -22,14 +24,16 @@ use rdkafka::{
     consumer::{BaseConsumer, CommitMode, Consumer as _, ConsumerContext, Rebalance},
     error::{KafkaError, KafkaResult, RDKafkaErrorCode},
     message::OwnedMessage,
-    metadata::MetadataTopic,
     topic_partition_list::TopicPartitionListElem,
 };
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 
-use self::lane::{Lane, Shared};
-use crate::client::{self, Cluster, LastError};
+use self::{
+    lane::{Lane, Shared},
+    reach::Reach,
+};
+use crate::client::{Cluster, LastError};
 use crate::copier::Copier;
 
 /// Longest wait for a record. The positions and the pauses of the lanes are updated at this interval.
@@ -55,7 +59,7 @@ pub(crate) async fn consume(
     let shared = Arc::new(Shared {
         jobs,
         group: group.clone(),
-        copier: Copier::new(&cluster, "orlop-worker", errors.clone())?,
+        copier: Copier::new(&cluster, "orlop-worker", errors.clone()),
         stop,
     });
     let partitions = Partitions {
@@ -87,16 +91,25 @@ pub(crate) async fn consume(
     // It lives until the process ends. `poll` closes it, and a drop would do so again and log an error.
     let consumer: &'static GroupConsumer = Box::leak(Box::new(consumer));
     // The process does not wait for this thread at its end.
-    std::thread::spawn(move || {
-        loop {
-            consumer.context().check(consumer);
-            std::thread::sleep(CHECK_INTERVAL);
-        }
-    });
-    tokio::task::spawn_blocking(move || poll(consumer)).await?
+    let checks = std::thread::spawn(move || report_readiness(consumer, &cluster));
+    tokio::task::spawn_blocking(move || poll(consumer, &checks)).await?
 }
 
-fn poll(consumer: &GroupConsumer) -> anyhow::Result<()> {
+/// Returns when the client will never connect again.
+fn report_readiness(consumer: &GroupConsumer, cluster: &Cluster) {
+    let Partitions { shared, errors, .. } = &**consumer.context();
+    let mut reach = Reach::new(cluster, shared.jobs.queues().0, CHECK_TIMEOUT);
+    while !reach.is_client_lost() {
+        match reach.check(consumer, errors) {
+            _ if shared.stop.is_cancelled() => (),
+            Ok(()) => shared.jobs.stats().connected(),
+            Err(error) => shared.jobs.stats().disconnected(Some(error)),
+        }
+        std::thread::sleep(CHECK_INTERVAL);
+    }
+}
+
+fn poll(consumer: &GroupConsumer, checks: &JoinHandle<()>) -> anyhow::Result<()> {
     let partitions = consumer.context();
     let mut updated = Instant::now();
     while !partitions.shared.stop.is_cancelled() {
@@ -107,6 +120,9 @@ fn poll(consumer: &GroupConsumer) -> anyhow::Result<()> {
         }
         if let Some((code, reason)) = consumer.client().fatal_error() {
             bail!("the Kafka client cannot continue: {code}: {reason}");
+        }
+        if checks.is_finished() {
+            bail!("Kafka only answers a new client, so the worker must start again");
         }
         if updated.elapsed() >= POLL {
             partitions.update(consumer)?;
@@ -209,25 +225,6 @@ impl Partitions {
         };
         if let Err(error) = self.list(positions.into_iter().flatten()).and_then(release) {
             tracing::warn!(%error, "failed to commit the position, so some jobs may run again");
-        }
-    }
-
-    /// Reports whether the worker reaches its topic. A worker without partitions is ready too: during
-    /// a release the old workers may have all of them.
-    fn check(&self, consumer: &GroupConsumer) {
-        let (jobs, topic) = (&self.shared.jobs, self.shared.jobs.queues().0);
-        let metadata = consumer.fetch_metadata(Some(topic), CHECK_TIMEOUT);
-        let error = match metadata {
-            Ok(metadata) => {
-                let code = metadata.topics().iter().find_map(MetadataTopic::error);
-                code.map(|code| client::describe(&KafkaError::MetadataFetch(code.into())))
-            }
-            Err(error) => Some(self.errors.explain(&error)),
-        };
-        match error {
-            _ if self.shared.stop.is_cancelled() => (),
-            None => jobs.stats().connected(),
-            error => jobs.stats().disconnected(error),
         }
     }
 
