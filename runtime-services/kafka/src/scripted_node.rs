@@ -14,7 +14,10 @@ use std::{
 
 use bytes::BufMut as _;
 use clap::Parser as _;
-use rdkafka::consumer::{BaseConsumer, Consumer as _};
+use rdkafka::{
+    consumer::{BaseConsumer, Consumer as _},
+    error::{KafkaError, RDKafkaErrorCode},
+};
 
 use crate::client::{Cluster, LastError};
 
@@ -55,18 +58,17 @@ impl ScriptedNode {
         node
     }
 
-    /// Gives the client an answer without nodes. Afterwards the node lists itself again.
+    /// Gives the client answers without nodes until it no longer connects, although the node lists itself again.
+    /// One such answer is not always enough, because the timing of the library's threads decides.
     pub(crate) fn be_forgotten_by(&self, client: &BaseConsumer<LastError>) {
-        let ask = || client.fetch_metadata(Some(TOPIC), Duration::from_secs(5));
-        eventually(|| ask().is_ok());
-        self.is_listed.store(false, Ordering::SeqCst);
-        // A refresh in the background may get that answer first.
+        let no_connection = KafkaError::MetadataFetch(RDKafkaErrorCode::BrokerTransportFailure);
+        let mut is_listed = false;
         eventually(|| {
-            ask()
-                .ok()
-                .is_none_or(|metadata| metadata.brokers().is_empty())
+            is_listed = !is_listed;
+            self.is_listed.store(is_listed, Ordering::SeqCst);
+            let answer = client.fetch_metadata(Some(TOPIC), Duration::from_secs(5));
+            is_listed && answer.is_err_and(|error| error == no_connection)
         });
-        self.is_listed.store(true, Ordering::SeqCst);
     }
 }
 
