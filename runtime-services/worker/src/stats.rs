@@ -209,9 +209,12 @@ impl Stats {
     }
 
     pub fn connected(&self) {
-        self.connected.set(1);
+        let is_new = self.connected.set(1) == 0;
         self.health.set_ready();
-        self.problems().broker = None;
+        // A worker of Kafka calls this after each check, which says nothing about a refused dead letter.
+        if is_new {
+            self.problems().broker = None;
+        }
     }
 
     pub fn disconnected(&self, error: Option<BrokerError>) {
@@ -300,6 +303,19 @@ mod tests {
             postponed,
         } = snapshot.jobs;
         assert_eq!([done, retried, dead, returned, postponed], [1, 1, 1, 1, 2]);
+    }
+
+    #[test]
+    fn a_refused_dead_letter_is_reported_while_the_connection_lasts() {
+        let stats = stats();
+        let refusal = Some(BrokerError {
+            kind: BrokerErrorKind::PublishRefused,
+            message: "topic 'jobs.dead' accepts no dead letter".to_owned(),
+        });
+        stats.connected();
+        stats.set_broker_error(refusal.clone());
+        stats.connected();
+        assert_eq!(stats.snapshot().last_error, refusal);
     }
 
     #[test]

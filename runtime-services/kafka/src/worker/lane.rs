@@ -155,7 +155,7 @@ impl Shared {
         else {
             return Some(());
         };
-        let (topic, dead) = self.jobs.queues();
+        let (topic, _) = self.jobs.queues();
         let mut headers = vec![
             (ATTEMPT_HEADER, attempts.to_string()),
             (DEAD_QUEUE_HEADER, topic.to_owned()),
@@ -167,8 +167,21 @@ impl Shared {
         if header(record, ID_HEADER).is_none() {
             headers.push((ID_HEADER, id));
         }
+        let published = self.publish_dead_letter(record, &headers, stop).await;
+        self.jobs.stats().set_broker_error(None);
+        published
+    }
+
+    /// Tries until Kafka has stored it, and reports each refusal. Returns `None` if the lane was stopped before.
+    async fn publish_dead_letter(
+        &self,
+        record: &OwnedMessage,
+        headers: &[(&str, String)],
+        stop: &CancellationToken,
+    ) -> Option<()> {
+        let (_, dead) = self.jobs.queues();
         let mut backoff = Backoff::default();
-        while let Err(error) = self.copier.publish(record, dead, &headers).await {
+        while let Err(error) = self.copier.publish(record, dead, headers).await {
             tracing::error!(%error, "failed to publish a dead letter, trying again");
             let cause = client::describe(&error).message;
             self.jobs.stats().set_broker_error(Some(BrokerError {

@@ -36,8 +36,8 @@ impl<'a> Reach<'a> {
         }
     }
 
-    /// Why the worker cannot take jobs. `errors` are those of its clients. A worker without partitions is ready
-    /// too: during a release the old workers may have all of them.
+    /// Fails if the worker cannot take jobs. `errors` are those of its clients. A worker without partitions
+    /// passes, because during a release the old workers may have all of them.
     pub(super) fn check(
         &mut self,
         own: &BaseConsumer<impl ConsumerContext>,
