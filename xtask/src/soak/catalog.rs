@@ -194,7 +194,7 @@ const JOBS: Soak = Soak {
 pub(super) const LIVES: Soak = Soak {
     tests: &["lives::replayed::", "lives::seeded::"],
     // More would starve the engines on two cores. A life survives an operator that another one has killed.
-    at_once: 3,
+    at_once: 2,
     ..LIVE
 };
 
