@@ -95,11 +95,11 @@ pub(crate) async fn consume(
     tokio::task::spawn_blocking(move || poll(consumer, &checks)).await?
 }
 
-/// Returns when the client will never connect again.
+/// Returns when the worker needs a restart.
 fn report_readiness(consumer: &GroupConsumer, cluster: &Cluster) {
     let Partitions { shared, errors, .. } = &**consumer.context();
     let mut reach = Reach::new(cluster, shared.jobs.queues().0, CHECK_TIMEOUT);
-    while !reach.is_client_lost() {
+    while !reach.needs_restart() {
         match reach.check(consumer, errors) {
             _ if shared.stop.is_cancelled() => (),
             Ok(()) => shared.jobs.stats().connected(),
@@ -122,7 +122,9 @@ fn poll(consumer: &GroupConsumer, checks: &JoinHandle<()>) -> anyhow::Result<()>
             bail!("the Kafka client cannot continue: {code}: {reason}");
         }
         if checks.is_finished() {
-            bail!("Kafka only answers a new client, so the worker must start again");
+            bail!(
+                "the worker starts again, because its Kafka client has an old password or has forgotten all nodes"
+            );
         }
         if updated.elapsed() >= POLL {
             partitions.update(consumer)?;

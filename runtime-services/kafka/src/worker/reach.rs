@@ -3,6 +3,8 @@
 //! The worker's own client can mislead in two ways. It may have [forgotten all nodes](crate::replaceable), which
 //! looks like an outage. And after a change of the password its open connections still answer, while it cannot
 //! open the one to its group. So when there is a doubt, a new client asks the same question.
+//!
+//! A restart of the container helps in both cases, because it also reads the password from the binding again.
 
 use std::time::Duration;
 
@@ -15,15 +17,15 @@ use rdkafka::{
 
 use crate::client::{self, Cluster, LastError};
 
-/// Checks in a row in which only a new client gets an answer. A single one may have been bad luck with a lost node.
-const MISSES_WHEN_LOST: u32 = 2;
+/// Checks in a row in which the two clients get different results. A single one may be bad luck with a lost node.
+const DIFFERENCES_FOR_RESTART: u32 = 2;
 
 pub(super) struct Reach<'a> {
     cluster: &'a Cluster,
     topic: &'a str,
     /// Time limit of one question.
     timeout: Duration,
-    misses: u32,
+    differences: u32,
 }
 
 impl<'a> Reach<'a> {
@@ -32,7 +34,7 @@ impl<'a> Reach<'a> {
             cluster,
             topic,
             timeout,
-            misses: 0,
+            differences: 0,
         }
     }
 
@@ -44,21 +46,22 @@ impl<'a> Reach<'a> {
         errors: &LastError,
     ) -> Result<(), BrokerError> {
         let is_refusal = |error: &BrokerError| error.kind == BrokerErrorKind::AccessRefused;
-        let misses = std::mem::take(&mut self.misses);
+        let differences = std::mem::take(&mut self.differences);
         match self.ask(own) {
-            // The library also reports a refusal when a node ends during a login.
-            Ok(()) if errors.recent().as_ref().is_some_and(is_refusal) => self
-                .ask_new_client()
-                .err()
-                .filter(is_refusal)
-                .map_or(Ok(()), Err),
-            Ok(()) => Ok(()),
+            Ok(()) => match errors.recent().filter(is_refusal) {
+                // The library also reports a refusal when a node ends during a login.
+                Some(refusal) if self.ask_new_client(errors).is_err() => {
+                    self.differences = differences + 1;
+                    Err(refusal)
+                }
+                _ => Ok(()),
+            },
             // The client has had no connection for the whole time.
             Err(error @ KafkaError::MetadataFetch(RDKafkaErrorCode::BrokerTransportFailure)) => {
-                self.ask_new_client()?;
+                self.ask_new_client(errors)?;
                 // Kafka may have returned only now.
                 self.ask(own).map_err(|_| {
-                    self.misses = misses + 1;
+                    self.differences = differences + 1;
                     client::describe(&error)
                 })
             }
@@ -66,14 +69,15 @@ impl<'a> Reach<'a> {
         }
     }
 
-    /// Whether the worker's own client will never connect again.
-    pub(super) fn is_client_lost(&self) -> bool {
-        self.misses >= MISSES_WHEN_LOST
+    pub(super) fn needs_restart(&self) -> bool {
+        self.differences >= DIFFERENCES_FOR_RESTART
     }
 
-    fn ask_new_client(&self) -> Result<(), BrokerError> {
-        let (config, errors) = (self.cluster.config("orlop-worker"), LastError::default());
-        let answer = config
+    /// It adds its errors to those of the worker, so a cause stays known if one attempt does not show it.
+    fn ask_new_client(&self, errors: &LastError) -> Result<(), BrokerError> {
+        let answer = self
+            .cluster
+            .config("orlop-worker")
             .create_with_context(errors.clone())
             .and_then(|new| self.ask(&new).inspect_err(|_| client::take_events(&new)));
         answer.map_err(|error| errors.explain(&error))
@@ -99,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_that_has_forgotten_all_nodes_is_lost() {
+    fn a_client_that_has_forgotten_all_nodes_needs_a_restart() {
         let node = ScriptedNode::start();
         let (own, mut reach) = (
             client_of(&node),
@@ -108,7 +112,7 @@ mod tests {
         node.be_forgotten_by(&own);
         eventually(|| {
             assert!(reach.check(&own, own.context()).is_err());
-            reach.is_client_lost()
+            reach.needs_restart()
         });
     }
 
