@@ -198,6 +198,9 @@ fn an_undo_waits_for_an_hour_after_the_furthest_copy() {
         nodes.answer(|primary, _| primary.copy_percent = percent);
         assert_eq!(nodes.settle(), [""; 0], "{percent:?}");
     }
+    // A missing answer of the primary delays the undo, but starts no new hour.
+    nodes.simulation.observed.snapshots.agents = None;
+    assert_eq!(nodes.settle(), [""; 0]);
     nodes.answer(|_, _| ());
     assert_eq!(nodes.settle(), ["stop 0", "stop 2", "job"]);
     assert_eq!(nodes.simulation.plan().status.catch_up, None);

@@ -10,10 +10,13 @@
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use orlop_crds::{Reason, database_tier::CatchUp};
+use orlop_crds::{
+    Reason,
+    database_tier::{CatchUp, RestoreRecord},
+};
 
 use super::status::View;
-use crate::{kinds::database::backup::restores, kube::pod_status};
+use crate::kube::pod_status;
 
 /// A node that only restarts is back within this time.
 const RESTART_TIME: SignedDuration = SignedDuration::from_mins(3);
@@ -22,40 +25,46 @@ const FOLLOW_TIME: SignedDuration = SignedDuration::from_hours(1);
 /// A node may be ready between its crashes, so their number shows that it is broken.
 const RESTARTS_WHEN_BROKEN: i32 = 3;
 
-/// The record of the wait after this pass. `None` if the next Restore need not wait, or there is none.
-pub(super) fn wait(view: &View<'_>) -> Option<CatchUp> {
-    let (pass, recorded) = (view.pass, &view.pass.postgres.recorded);
-    let (undo, record) = restores::next(recorded.restore.as_ref(), pass.observed)?;
-    let (primary, standby) = (view.last_primary(), pass.node_of_undo(undo)?);
+/// The record of the wait after this pass. `None` if the node of the Restore has nothing to catch up with.
+pub(super) fn progress(view: &View<'_>, restore: &RestoreRecord) -> Option<CatchUp> {
+    let (pass, primary, standby) = (view.pass, view.last_primary(), restore.node);
     if standby == primary || (pass.is_ready(standby) && view.state.voters.contains(&standby)) {
         return None;
     }
-    let pods = [primary, standby].map(|node| pass.pod(node));
-    let containers = pods.into_iter().flatten().flat_map(pod_status::containers);
-    let restarts: i32 = containers.map(|container| container.restart_count).sum();
-    let copy_percent = view.copy_percent();
-    let wait = match &recorded.catch_up {
-        Some(last) if last.uid == record.uid && copy_percent <= last.copy_percent => CatchUp {
+    let (restarts, copy_percent) = (restarts(view, standby), view.copy_percent());
+    Some(match &pass.postgres.recorded.catch_up {
+        Some(last) if last.uid == restore.uid && copy_percent <= last.copy_percent => CatchUp {
             // A new pod counts from zero.
             restarts: restarts.min(last.restarts),
             ..last.clone()
         },
         _ => CatchUp {
-            uid: record.uid,
+            uid: restore.uid.clone(),
             progress_at: Time(view.now),
             copy_percent,
             restarts,
         },
-    };
+    })
+}
+
+/// Whether the undo begins although the standby has not caught up.
+pub(super) fn gives_up(view: &View<'_>, standby: u8, wait: &CatchUp) -> bool {
+    let primary = view.last_primary();
     let waited = view.now.duration_since(wait.progress_at.0);
-    let is_stalled = waited >= FOLLOW_TIME && copy_percent.is_none();
+    let is_stalled = waited >= FOLLOW_TIME && view.copy_percent().is_none();
     // A standby is not ready during its whole copy, so only for the primary is that a failure.
-    let is_broken = restarts - wait.restarts >= RESTARTS_WHEN_BROKEN
+    let is_broken = restarts(view, standby) - wait.restarts >= RESTARTS_WHEN_BROKEN
         || stays_unready(view, primary)
         || cannot_start(view, primary)
         || cannot_start(view, standby);
-    let gives_up = is_stalled || (is_broken && waited >= RESTART_TIME);
-    (!gives_up).then_some(wait)
+    is_stalled || (is_broken && waited >= RESTART_TIME)
+}
+
+/// The restarts of all containers of the primary and of this standby.
+fn restarts(view: &View<'_>, standby: u8) -> i32 {
+    let pods = [view.last_primary(), standby].map(|node| view.pass.pod(node));
+    let containers = pods.into_iter().flatten().flat_map(pod_status::containers);
+    containers.map(|container| container.restart_count).sum()
 }
 
 fn stays_unready(view: &View<'_>, node: u8) -> bool {

@@ -11,7 +11,6 @@ use serde_json::json;
 
 use super::{
     build::Builder,
-    catch_up,
     first_node::FirstNode,
     flows,
     nodes::{Layout, Turn},
@@ -69,11 +68,11 @@ pub(crate) fn plan(pass: Pass<'_>, now: Timestamp) -> Report<DatabaseTierStatus>
     let claims = pass.postgres.volumes.writes(pass.tier, observed);
     writes.list.extend(claims);
 
-    let restore = restoring::advance(&view);
+    let (restore, catch_up) = restoring::advance(&view);
     let mut status = DatabaseTierStatus {
         old_data: restoring::old_data(pass, restore.as_ref(), reading),
         restore,
-        catch_up: catch_up::wait(&view),
+        catch_up,
         flows: flows::of(pass),
         ..view.status(&runner.image)
     };

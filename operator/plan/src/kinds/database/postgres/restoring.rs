@@ -11,7 +11,7 @@ use k8s_openapi::api::batch::v1::Job;
 use orlop_contract::postgres::{DISCARD_PATH, Origin, RestoreConfig, Role};
 use orlop_crds::{
     Restore,
-    database_tier::{OldData, RestoreRecord, RestoreStep},
+    database_tier::{CatchUp, OldData, RestoreRecord, RestoreStep},
 };
 use serde_json::json;
 
@@ -29,12 +29,33 @@ use crate::{
     tier::Volumes,
 };
 
-/// The record after this pass.
-pub(super) fn advance(view: &View<'_>) -> Option<RestoreRecord> {
-    let pass = view.pass;
-    let Some(record) = view.stage.record() else {
-        return begin(view).or_else(|| pass.postgres.recorded.restore.clone());
+/// The record after this pass, and the wait of an undo that has not begun.
+pub(super) fn advance(view: &View<'_>) -> (Option<RestoreRecord>, Option<CatchUp>) {
+    let (pass, last) = (view.pass, &view.pass.postgres.recorded.restore);
+    if let Some(running) = view.stage.record() {
+        return (Some(step(pass, running)), None);
+    }
+    let Some((restore, mut record)) = restores::next(last.as_ref(), pass.observed) else {
+        return (last.clone(), None);
     };
+    record.node = pass.node_of_undo(restore).unwrap_or(view.last_primary());
+    let wait = catch_up::progress(view, &record);
+    let may_begin = wait
+        .as_ref()
+        .is_none_or(|wait| catch_up::gives_up(view, record.node, wait));
+    match has_run(view, &record.name) {
+        Some(true) => {
+            record.step = RestoreStep::Ended;
+            record.result = Some(restores::HAS_RUN.to_owned());
+            (Some(record), None)
+        }
+        Some(false) if may_begin => (Some(record), None),
+        Some(false) | None => (last.clone(), wait),
+    }
+}
+
+/// The next record of a Restore that runs.
+fn step(pass: Pass<'_>, record: &RestoreRecord) -> RestoreRecord {
     let mut next = record.clone();
     let job = pass.observed.job(&pass.names().restore(&record.uid));
     match (
@@ -59,25 +80,18 @@ pub(super) fn advance(view: &View<'_>) -> Option<RestoreRecord> {
         (RestoreStep::Starting, _) if pass.is_ready(record.node) => next.step = RestoreStep::Ended,
         _ => (),
     }
-    Some(next)
+    next
 }
 
-/// The first record of the oldest accepted Restore.
-fn begin(view: &View<'_>) -> Option<RestoreRecord> {
+/// Whether the data comes from this Restore, which the data itself records. `None` until a ready primary has
+/// answered. A primary that cannot answer must not block a restore.
+fn has_run(view: &View<'_>, restore: &str) -> Option<bool> {
     let (pass, primary) = (view.pass, view.last_primary());
-    let last = pass.postgres.recorded.restore.as_ref();
-    let (restore, mut record) = restores::next(last, pass.observed)?;
-    record.node = pass.node_of_undo(restore).unwrap_or(primary);
-    // The data itself knows the restores from which it comes.
-    if pass.is_ready(primary) && runner::agent_image(pass).is_some() {
-        let state = view.reading?.nodes.get(&primary)?;
-        if state.restores.contains(&key(pass.tier, &record.name)) {
-            record.step = RestoreStep::Ended;
-            record.result = Some(restores::HAS_RUN.to_owned());
-            return Some(record);
-        }
+    if !pass.is_ready(primary) || runner::agent_image(pass).is_none() {
+        return Some(false);
     }
-    catch_up::wait(view).is_none().then_some(record)
+    let state = view.reading?.nodes.get(&primary)?;
+    Some(state.restores.contains(&key(pass.tier, restore)))
 }
 
 /// The Job that must stay: while it runs, and for its log after a failure.
