@@ -63,7 +63,7 @@ pub(crate) async fn http(
     request: request::Builder,
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
 ) -> anyhow::Result<Bytes> {
-    let (status, body) = exchange(what, request, Bytes::new(), stream).await?;
+    let (status, body) = step(what, exchange(request, Bytes::new(), stream)).await?;
     ensure!(
         status.is_success(),
         "failed to {what}: the pod answered {status}"
@@ -71,20 +71,16 @@ pub(crate) async fn http(
     Ok(body)
 }
 
-/// Sends a request with a body, and returns the status and the body of the answer.
+/// Sends a request with a body, and returns the status and the body of the answer. The caller must limit its time.
 pub(crate) async fn exchange(
-    what: &str,
     request: request::Builder,
     body: Bytes,
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
 ) -> anyhow::Result<(StatusCode, Bytes)> {
     let request = request.header(HOST, "localhost").body(body)?;
-    let answer = async {
-        let mut connection = Connection::over(stream).await?;
-        let (head, body) = connection.send(request).await?.into_parts();
-        anyhow::Ok((head.status, body.read(ANSWER_MAX).await?))
-    };
-    step(what, answer).await
+    let mut connection = Connection::over(stream).await?;
+    let (head, body) = connection.send(request).await?.into_parts();
+    Ok((head.status, body.read(ANSWER_MAX).await?))
 }
 
 /// Returns the text of one key of a Secret.
@@ -113,14 +109,20 @@ pub(crate) async fn step<T, E: Into<anyhow::Error>>(
     what: &str,
     step: impl Future<Output = Result<T, E>>,
 ) -> anyhow::Result<T> {
-    match tokio::time::timeout(STEP_TIMEOUT, step).await {
+    step_within(STEP_TIMEOUT, what, step).await
+}
+
+/// Like [`step`], with a time limit of its own.
+pub(crate) async fn step_within<T, E: Into<anyhow::Error>>(
+    limit: Duration,
+    what: &str,
+    step: impl Future<Output = Result<T, E>>,
+) -> anyhow::Result<T> {
+    match tokio::time::timeout(limit, step).await {
         Ok(result) => result
             .map_err(Into::into)
             .with_context(|| format!("failed to {what}")),
-        Err(_) => Err(anyhow!(
-            "failed to {what} within {} s",
-            STEP_TIMEOUT.as_secs()
-        )),
+        Err(_) => Err(anyhow!("failed to {what} within {} s", limit.as_secs())),
     }
 }
 

@@ -26,7 +26,7 @@ use crate::{
 };
 
 pub(crate) async fn run(verb: &Queue, connection: &Connection) -> Result<(), Failure> {
-    let cluster = Cluster::connect(connection).await?;
+    let cluster = Cluster::connect_for_sessions(connection).await?;
     match verb {
         Queue::List(args) => list::run(args, &cluster).await,
         Queue::Peek(args) => peek(args, &cluster).await,

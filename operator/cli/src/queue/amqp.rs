@@ -26,8 +26,8 @@ use crate::{
     forward::{self, step},
 };
 
-/// Interval of heartbeats. The API server closes a connection on which nothing is sent for
-/// [`STEP_TIMEOUT`](crate::forward::STEP_TIMEOUT), for example while a user reads a question.
+/// Interval of heartbeats. A load balancer in front of the API server may close a connection on which nothing is
+/// sent, for example while a user reads a question.
 const HEARTBEAT_SECS: u16 = 10;
 
 /// A connection to a broker. Messages that are not removed return to their queue when it ends.

@@ -33,7 +33,7 @@ fn auth_secret(broker: &str) -> String {
 
 /// Returns the brokers of the namespace.
 pub(super) async fn all(cluster: &Cluster) -> anyhow::Result<Vec<Broker>> {
-    let objects = cluster.labelled("BrokerTier", "").await?;
+    let objects = forward::step("find the brokers", cluster.labelled("BrokerTier", "")).await?;
     Ok(objects.iter().filter_map(Broker::new).collect())
 }
 
@@ -117,7 +117,7 @@ impl Broker {
             let (source, group) = pool.kafka_group()?;
             (source.broker == self.name && source.topic == topic).then(|| group.to_owned())
         };
-        let pools = cluster.labelled("WorkerPool", "").await?;
+        let pools = forward::step("find the pools", cluster.labelled("WorkerPool", "")).await?;
         Ok(pools.iter().filter_map(group).collect())
     }
 

@@ -1,5 +1,7 @@
 //! The topics of a Kafka, through the agent of its broker.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, anyhow, bail};
 use http::{
     Request,
@@ -15,13 +17,17 @@ use serde::{Serialize, de::DeserializeOwned};
 use super::{broker::Broker, management::ExistingQueue, message::View};
 use crate::{Failure, args::Messages, cluster::Cluster, forward, object::AnyObject};
 
+/// Longest wait for a batch of records. A busy Kafka has 30 s for each of three attempts to copy a record, and
+/// the agent goes on if this command ends. So a shorter wait would report too few moved messages.
+const BATCH_TIMEOUT: Duration = Duration::from_mins(3);
+
 /// The declared topics and those of their dead letters. The waiting jobs of a topic are the largest lag
 /// of the pools that read it.
 pub(super) async fn topics(
     broker: &Broker,
     cluster: &Cluster,
 ) -> anyhow::Result<Vec<ExistingQueue>> {
-    let pools = cluster.labelled("WorkerPool", "").await?;
+    let pools = forward::step("find the pools", cluster.labelled("WorkerPool", "")).await?;
     let readers = pools.iter().filter_map(|it| {
         let AnyObject::WorkerPool(pool) = &it.object else {
             return None;
@@ -85,7 +91,7 @@ pub(super) async fn peek(
         purpose: Purpose::Peek { filter },
         limit,
     };
-    let visited: Visited = call(broker, Visit::PATH, &visit, cluster).await?;
+    let visited: Visited = call(broker, Visit::PATH, &visit, BATCH_TIMEOUT, cluster).await?;
     let views = visited.records.into_iter().map(View::try_from);
     Ok(views.collect::<Result<_, _>>()?)
 }
@@ -109,8 +115,9 @@ pub(super) async fn remove(
             purpose: purpose.clone(),
             limit: total - removed,
         };
-        let visited = call::<Visited>(broker, Visit::PATH, &visit, cluster).await;
-        let visited = visited.with_context(|| format!("stopped after {removed} messages"))?;
+        let visited = call::<Visited>(broker, Visit::PATH, &visit, BATCH_TIMEOUT, cluster).await;
+        let visited =
+            visited.with_context(|| format!("stopped after at least {removed} messages"))?;
         if visited.count == 0 {
             break;
         }
@@ -137,6 +144,7 @@ async fn state(
         broker,
         StateRequest::PATH,
         &StateRequest { topics, group },
+        forward::STEP_TIMEOUT,
         cluster,
     )
     .await
@@ -146,6 +154,7 @@ async fn call<T: DeserializeOwned>(
     broker: &Broker,
     path: &str,
     body: &impl Serialize,
+    timeout: Duration,
     cluster: &Cluster,
 ) -> anyhow::Result<T> {
     let request = Request::post(path)
@@ -158,7 +167,8 @@ async fn call<T: DeserializeOwned>(
         serde_json::to_vec(body)?,
         broker.forward(AGENT_PORT, cluster).await?,
     );
-    let (status, answer) = forward::exchange("ask Kafka", request, body.into(), stream).await?;
+    let exchange = forward::exchange(request, body.into(), stream);
+    let (status, answer) = forward::step_within(timeout, "ask Kafka", exchange).await?;
     if status.is_success() {
         return Ok(serde_json::from_slice(&answer)?);
     }

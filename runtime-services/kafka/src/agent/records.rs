@@ -1,6 +1,9 @@
 //! Shows, requeues and deletes the oldest records of a topic, for `orlop queue`.
 
-use std::collections::{BTreeMap, BTreeSet, btree_map::Entry};
+use std::{
+    collections::{BTreeMap, BTreeSet, btree_map::Entry},
+    time::{Duration, Instant},
+};
 
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use futures::future::join_all;
@@ -22,6 +25,8 @@ use crate::{
 const BYTES_MAX: usize = 4 << 20;
 /// Records in which a call searches for a text. More would take longer than the caller waits.
 const SEARCHED_MAX: usize = 100_000;
+/// Time after which a call starts to copy no further record, so that its caller still waits for the answer.
+const COPY_TIME: Duration = Duration::from_secs(10);
 
 /// Where a requeued record is now.
 #[derive(PartialEq, Eq)]
@@ -66,7 +71,9 @@ impl Agent {
                     // If a copy has failed too, the caller gets only that error.
                     tracing::warn!(%error, "failed to delete requeued dead letters, so they may return twice");
                 }
+                count = 0;
                 for copy in results {
+                    count += 1;
                     too_large += u32::from(copy? == Copied::AsDeadLetter);
                 }
                 deleted?;
@@ -80,7 +87,8 @@ impl Agent {
         })
     }
 
-    /// Publishes the records in their order, until a batch has a failure. Returns the result of each attempt.
+    /// Publishes the records in their order, until a batch has a failure or the time is over. Returns the result
+    /// of each attempt.
     async fn requeue(
         &self,
         records: &[OwnedMessage],
@@ -102,13 +110,13 @@ impl Agent {
             }
             sent.map(|()| Copied::AsJob)
         };
-        let mut results = Vec::new();
+        let (mut results, began) = (Vec::new(), Instant::now());
         for batch in records
             .split_inclusive(is_large)
             .flat_map(|part| part.chunks(IN_ORDER_MAX))
         {
             results.extend(join_all(batch.iter().map(&copy)).await);
-            if results.iter().any(Result::is_err) {
+            if results.iter().any(Result::is_err) || began.elapsed() > COPY_TIME {
                 break;
             }
         }
