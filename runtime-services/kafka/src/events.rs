@@ -48,7 +48,8 @@ impl Broker for Topics {
 
 struct Producing {
     producer: Producer,
-    /// The producer may have [forgotten all nodes](crate::replaceable), so the API must create a new one.
+    /// The producer may have [forgotten all nodes](crate::replaceable), so the API must create a new one. It is not
+    /// replaced here, because the API first waits for all open confirms, which keeps the order of the events.
     has_timed_out: Arc<AtomicBool>,
 }
 

@@ -22,32 +22,28 @@ pub(crate) struct Replaceable<C> {
     config: ClientConfig,
     errors: LastError,
     patience: Duration,
-    state: Mutex<State<C>>,
+    current: Mutex<Option<Current<C>>>,
 }
 
-struct State<C> {
-    client: Option<Arc<C>>,
+struct Current<C> {
+    client: Arc<C>,
     /// Start of the first call without an answer, unless a later call got one.
     unanswered_since: Option<Instant>,
 }
 
 impl<C: FromClientConfigAndContext<LastError> + Send + Sync + 'static> Replaceable<C> {
     pub(crate) fn new(config: ClientConfig, errors: LastError) -> Self {
-        let state = State {
-            client: None,
-            unanswered_since: None,
-        };
         Self {
             config,
             errors,
             patience: PATIENCE,
-            state: Mutex::new(state),
+            current: Mutex::new(None),
         }
     }
 
     pub(crate) fn call<T>(&self, call: impl FnOnce(&C) -> KafkaResult<T>) -> KafkaResult<T> {
         let (client, began) = (self.client()?, Instant::now());
-        self.record(began, call(&client))
+        self.record(&client, began, call(&client))
     }
 
     pub(crate) async fn call_async<T, F: Future<Output = KafkaResult<T>>>(
@@ -55,38 +51,49 @@ impl<C: FromClientConfigAndContext<LastError> + Send + Sync + 'static> Replaceab
         call: impl FnOnce(Arc<C>) -> F,
     ) -> KafkaResult<T> {
         let (client, began) = (self.client()?, Instant::now());
-        self.record(began, call(client).await)
+        self.record(&client, began, call(Arc::clone(&client)).await)
     }
 
-    /// For what needs no answer of Kafka.
+    /// The client itself, for example to take its events. Questions to Kafka go through [`Self::call`], which
+    /// notices that they get no answer.
     pub(crate) fn client(&self) -> KafkaResult<Arc<C>> {
-        let mut state = self.state();
-        let is_due = |since: &mut Instant| since.elapsed() >= self.patience;
-        let overdue = state.unanswered_since.take_if(is_due);
-        let replaced = state.client.take_if(|_| overdue.is_some());
-        let client = match state.client.take() {
-            Some(client) => client,
-            None => Arc::new(self.config.create_with_context(self.errors.clone())?),
+        let mut current = self.current();
+        if let Some(Current {
+            client,
+            unanswered_since,
+        }) = &*current
+            && unanswered_since.is_none_or(|since| since.elapsed() < self.patience)
+        {
+            return Ok(Arc::clone(client));
+        }
+        let client = Arc::new(self.config.create_with_context(self.errors.clone())?);
+        let new = Current {
+            client: Arc::clone(&client),
+            unanswered_since: None,
         };
-        state.client = Some(Arc::clone(&client));
-        if let Some(replaced) = replaced {
+        if let Some(replaced) = current.replace(new) {
+            tracing::warn!("replacing a Kafka client that gets no answers");
             // Closing a client can wait for Kafka, so no call waits for it.
             std::thread::spawn(move || drop(replaced));
         }
         Ok(client)
     }
 
-    fn record<T>(&self, began: Instant, result: KafkaResult<T>) -> KafkaResult<T> {
-        let mut state = self.state();
-        state.unanswered_since = match &result {
-            Err(error) if !is_answer(error) => state.unanswered_since.or(Some(began)),
-            _ => None,
-        };
+    /// The late result of a replaced client says nothing about its successor.
+    fn record<T>(&self, client: &Arc<C>, began: Instant, result: KafkaResult<T>) -> KafkaResult<T> {
+        if let Some(current) = &mut *self.current()
+            && Arc::ptr_eq(&current.client, client)
+        {
+            current.unanswered_since = match &result {
+                Err(error) if !is_answer(error) => current.unanswered_since.or(Some(began)),
+                _ => None,
+            };
+        }
         result
     }
 
-    fn state(&self) -> MutexGuard<'_, State<C>> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn current(&self) -> MutexGuard<'_, Option<Current<C>>> {
+        self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -105,7 +112,8 @@ mod tests {
         let ask = |client: &BaseConsumer<LastError>| {
             client.fetch_metadata(Some(TOPIC), Duration::from_secs(1))
         };
-        node.be_forgotten_by(&reader.client().unwrap());
+        let first = reader.client().unwrap();
+        node.be_forgotten_by(&first);
         assert!(
             reader.call(ask).is_err(),
             "librdkafka has recovered by itself"
@@ -113,6 +121,7 @@ mod tests {
         reader.patience = Duration::ZERO;
         eventually(|| reader.call(ask).is_ok());
         let kept = reader.client().unwrap();
+        assert!(reader.record(&first, Instant::now(), ask(&first)).is_err());
         assert!(Arc::ptr_eq(&kept, &reader.client().unwrap()));
     }
 }

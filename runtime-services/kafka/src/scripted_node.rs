@@ -32,6 +32,7 @@ const API_VERSIONS: u8 = 18;
 pub(crate) struct ScriptedNode {
     pub(crate) cluster: Cluster,
     is_listed: Arc<AtomicBool>,
+    is_open: Arc<AtomicBool>,
 }
 
 #[derive(clap::Parser)]
@@ -40,22 +41,40 @@ struct Args {
     cluster: Cluster,
 }
 
+pub(crate) fn cluster_at(address: &str) -> Cluster {
+    Args::parse_from([
+        "test",
+        "--brokers",
+        address,
+        "--security-protocol=PLAINTEXT",
+    ])
+    .cluster
+}
+
 impl ScriptedNode {
     pub(crate) fn start() -> Self {
         let listener = TcpListener::bind((HOST, 0)).unwrap();
-        let brokers = format!("--brokers={}", listener.local_addr().unwrap());
-        let is_listed = Arc::new(AtomicBool::new(true));
+        let [is_listed, is_open] = [true; 2].map(AtomicBool::new).map(Arc::new);
         let node = Self {
-            cluster: Args::parse_from(["test", &brokers, "--security-protocol=PLAINTEXT"]).cluster,
+            cluster: cluster_at(&listener.local_addr().unwrap().to_string()),
             is_listed: Arc::clone(&is_listed),
+            is_open: Arc::clone(&is_open),
         };
         thread::spawn(move || {
-            for stream in listener.incoming() {
+            for stream in listener
+                .incoming()
+                .filter(|_| is_open.load(Ordering::SeqCst))
+            {
                 let is_listed = Arc::clone(&is_listed);
                 thread::spawn(move || serve(stream?, &is_listed));
             }
         });
         node
+    }
+
+    /// Its open connections still get answers.
+    pub(crate) fn refuse_new_connections(&self) {
+        self.is_open.store(false, Ordering::SeqCst);
     }
 
     /// Gives the client answers without nodes until it no longer connects, although the node lists itself again.
@@ -77,7 +96,10 @@ impl ScriptedNode {
 pub(crate) fn eventually(mut is_as_expected: impl FnMut() -> bool) {
     let began = Instant::now();
     while !is_as_expected() {
-        assert!(began.elapsed() < Duration::from_mins(1), "no such result");
+        assert!(
+            began.elapsed() < Duration::from_mins(1),
+            "the call has not had the expected result for a minute"
+        );
     }
 }
 

@@ -117,7 +117,7 @@ async fn stats(State(stats): State<Arc<Stats>>) -> Json<WorkerStats> {
 }
 
 /// The handler of a worker's jobs, with its settings and statistics.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Jobs {
     settings: Arc<Settings>,
     dispatcher: Arc<Dispatcher>,

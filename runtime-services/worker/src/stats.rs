@@ -233,7 +233,7 @@ impl Stats {
         self.health.set_unready();
     }
 
-    pub(crate) fn snapshot(&self) -> WorkerStats {
+    pub fn snapshot(&self) -> WorkerStats {
         let now = Instant::now();
         let problems = self.problems();
         let handler = problems.handler.as_ref();

@@ -56,26 +56,9 @@ impl Agent {
         extents: &[Extent],
     ) -> KafkaResult<Progress> {
         let group = self.group(name);
-        let client = group.reader.client()?;
-        take_events(&client);
-        let all = list(
-            topic,
-            extents.iter().map(|it| (it.partition, Offset::Invalid)),
-        )?;
         let positions = group
             .reader
-            .call(|client| client.committed_offsets(all, TIMEOUT))?;
-        let positions = offsets(&positions)?;
-        let new = extents
-            .iter()
-            .zip(&positions)
-            .filter(|(_, it)| it.is_none());
-        let new = new.map(|(it, _)| (it.partition, Offset::Offset(it.start)));
-        let new = list(topic, new)?;
-        // Kafka refuses it while the group has members, and they choose their start themselves.
-        if new.count() > 0 {
-            client.commit(&new, CommitMode::Async)?;
-        }
+            .call(|client| positions(client, topic, extents))?;
         let mut progress = Progress::default();
         for (extent, position) in extents.iter().zip(positions) {
             // The retention may have deleted the records at the position.
@@ -148,4 +131,28 @@ impl Agent {
             .set("fetch.wait.max.ms", "10");
         config
     }
+}
+
+/// The group's position in each partition. Where it has none, the start of the partition is committed.
+fn positions(
+    client: &BaseConsumer<LastError>,
+    topic: &str,
+    extents: &[Extent],
+) -> KafkaResult<Vec<Option<i64>>> {
+    take_events(client);
+    let all = extents
+        .iter()
+        .map(|extent| (extent.partition, Offset::Invalid));
+    let positions = offsets(&client.committed_offsets(list(topic, all)?, TIMEOUT)?)?;
+    let new = extents
+        .iter()
+        .zip(&positions)
+        .filter(|(_, position)| position.is_none());
+    let new = new.map(|(extent, _)| (extent.partition, Offset::Offset(extent.start)));
+    let new = list(topic, new)?;
+    // Kafka refuses it while the group has members, and they choose their start themselves.
+    if new.count() > 0 {
+        client.commit(&new, CommitMode::Async)?;
+    }
+    Ok(positions)
 }

@@ -1,8 +1,11 @@
 //! The jobs of one partition, which run one after another.
 
-use std::sync::{
-    Arc,
-    atomic::{AtomicUsize, Ordering},
+use std::{
+    collections::BTreeSet,
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicUsize, Ordering},
+    },
 };
 
 use bytes::Bytes;
@@ -39,7 +42,9 @@ pub(super) struct Shared {
     pub(super) group: String,
     /// For dead letters.
     pub(super) copier: Copier,
-    /// Cancelled by SIGTERM.
+    /// The partitions whose dead letter Kafka refuses. The status shows that error until none is left.
+    pub(super) refused: Mutex<BTreeSet<i32>>,
+    /// Cancelled by SIGTERM, and before the worker restarts itself.
     pub(super) stop: CancellationToken,
 }
 
@@ -168,8 +173,15 @@ impl Shared {
             headers.push((ID_HEADER, id));
         }
         let published = self.publish_dead_letter(record, &headers, stop).await;
-        self.jobs.stats().set_broker_error(None);
+        let mut refused = self.refused();
+        if refused.remove(&record.partition()) && refused.is_empty() {
+            self.jobs.stats().set_broker_error(None);
+        }
         published
+    }
+
+    fn refused(&self) -> MutexGuard<'_, BTreeSet<i32>> {
+        self.refused.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Tries until Kafka has stored it, and reports each refusal. Returns `None` if the lane was stopped before.
@@ -183,6 +195,7 @@ impl Shared {
         let mut backoff = Backoff::default();
         while let Err(error) = self.copier.publish(record, dead, headers).await {
             tracing::error!(%error, "failed to publish a dead letter, trying again");
+            self.refused().insert(record.partition());
             let cause = client::describe(&error).message;
             self.jobs.stats().set_broker_error(Some(BrokerError {
                 kind: BrokerErrorKind::PublishRefused,

@@ -8,7 +8,7 @@
 //! scaling and releases repeat no job.
 
 mod lane;
-mod reach;
+mod readiness;
 
 use std::{
     collections::BTreeMap,
@@ -17,7 +17,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
+use orlop_contract::worker::BrokerError;
 use orlop_worker::Jobs;
 use rdkafka::{
     ClientContext, Message as _, Offset, TopicPartitionList,
@@ -31,9 +32,9 @@ use tokio_util::sync::CancellationToken;
 
 use self::{
     lane::{Lane, Shared},
-    reach::Reach,
+    readiness::ReadinessCheck,
 };
-use crate::client::{Cluster, LastError};
+use crate::client::{self, Cluster, LastError};
 use crate::copier::Copier;
 
 /// Longest wait for a record. The positions and the pauses of the lanes are updated at this interval.
@@ -60,12 +61,14 @@ pub(crate) async fn consume(
         jobs,
         group: group.clone(),
         copier: Copier::new(&cluster, "orlop-worker", errors.clone()),
-        stop,
+        refused: Mutex::default(),
+        stop: stop.child_token(),
     });
     let partitions = Partitions {
         shared: Arc::clone(&shared),
         lanes: Mutex::default(),
         errors,
+        group_refusal: Mutex::default(),
         runtime: Handle::current(),
     };
     let consumer: GroupConsumer = cluster
@@ -92,15 +95,17 @@ pub(crate) async fn consume(
     let consumer: &'static GroupConsumer = Box::leak(Box::new(consumer));
     // The process does not wait for this thread at its end.
     let checks = std::thread::spawn(move || report_readiness(consumer, &cluster));
-    tokio::task::spawn_blocking(move || poll(consumer, &checks)).await?
+    tokio::task::spawn_blocking(move || poll(consumer, checks)).await?
 }
 
 /// Returns when the worker needs a restart.
 fn report_readiness(consumer: &GroupConsumer, cluster: &Cluster) {
     let Partitions { shared, errors, .. } = &**consumer.context();
-    let mut reach = Reach::new(cluster, shared.jobs.queues().0, CHECK_TIMEOUT);
-    while !reach.needs_restart() {
-        match reach.check(consumer, errors) {
+    let mut readiness = ReadinessCheck::new(cluster, shared.jobs.queues().0, CHECK_TIMEOUT);
+    while !readiness.needs_restart() {
+        let checked = readiness.check(consumer, errors);
+        let refusal = consumer.context().group_refusal().clone();
+        match checked.and(refusal.map_or(Ok(()), Err)) {
             _ if shared.stop.is_cancelled() => (),
             Ok(()) => shared.jobs.stats().connected(),
             Err(error) => shared.jobs.stats().disconnected(Some(error)),
@@ -109,7 +114,7 @@ fn report_readiness(consumer: &GroupConsumer, cluster: &Cluster) {
     }
 }
 
-fn poll(consumer: &GroupConsumer, checks: &JoinHandle<()>) -> anyhow::Result<()> {
+fn poll(consumer: &GroupConsumer, checks: JoinHandle<()>) -> anyhow::Result<()> {
     let partitions = consumer.context();
     let mut updated = Instant::now();
     while !partitions.shared.stop.is_cancelled() {
@@ -122,9 +127,7 @@ fn poll(consumer: &GroupConsumer, checks: &JoinHandle<()>) -> anyhow::Result<()>
             bail!("the Kafka client cannot continue: {code}: {reason}");
         }
         if checks.is_finished() {
-            bail!(
-                "the worker starts again, because its Kafka client has an old password or has forgotten all nodes"
-            );
+            partitions.shared.stop.cancel();
         }
         if updated.elapsed() >= POLL {
             partitions.update(consumer)?;
@@ -134,6 +137,15 @@ fn poll(consumer: &GroupConsumer, checks: &JoinHandle<()>) -> anyhow::Result<()>
     partitions.shared.jobs.stats().draining();
     let all: Vec<i32> = partitions.lanes().keys().copied().collect();
     partitions.hand_over(consumer, &all);
+    if checks.is_finished() {
+        ensure!(
+            checks.join().is_ok(),
+            "the check of the worker's readiness has panicked"
+        );
+        bail!(
+            "the worker starts again, because its Kafka client has an old password or has forgotten all nodes"
+        );
+    }
     Ok(leave(consumer)?)
 }
 
@@ -178,6 +190,8 @@ struct Partitions {
     shared: Arc<Shared>,
     lanes: Mutex<BTreeMap<i32, Lane>>,
     errors: LastError,
+    /// Set while Kafka forbids the group. librdkafka reports that only once, and the topic stays visible.
+    group_refusal: Mutex<Option<BrokerError>>,
     runtime: Handle,
 }
 
@@ -241,6 +255,12 @@ impl Partitions {
         Ok(list)
     }
 
+    fn group_refusal(&self) -> MutexGuard<'_, Option<BrokerError>> {
+        self.group_refusal
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn lanes(&self) -> MutexGuard<'_, BTreeMap<i32, Lane>> {
         self.lanes.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -248,12 +268,20 @@ impl Partitions {
 
 impl ClientContext for Partitions {
     fn error(&self, error: KafkaError, reason: &str) {
-        self.errors.error(error, reason);
+        if error.rdkafka_error_code() == Some(RDKafkaErrorCode::GroupAuthorizationFailed) {
+            *self.group_refusal() = Some(client::describe(&error));
+        } else {
+            self.errors.error(error, reason);
+        }
     }
 }
 
 impl ConsumerContext for Partitions {
     fn pre_rebalance(&self, consumer: &GroupConsumer, rebalance: &Rebalance<'_>) {
+        // Each worker that joins gets an assignment, if only an empty one.
+        if let Rebalance::Assign(_) = rebalance {
+            *self.group_refusal() = None;
+        }
         if let Rebalance::Revoke(list) = rebalance {
             let partitions: Vec<_> = list
                 .elements()
@@ -262,5 +290,73 @@ impl ConsumerContext for Partitions {
                 .collect();
             self.hand_over(consumer, &partitions);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use orlop_contract::worker::{BrokerErrorKind, WorkerStats};
+    use orlop_telemetry::logs;
+    use orlop_worker::{Worker, WorkerArgs};
+    use rdkafka::{
+        mocking::MockCluster,
+        types::{RDKafkaApiKey, RDKafkaRespErr},
+    };
+
+    use super::*;
+    use crate::scripted_node::cluster_at;
+
+    fn worker() -> Worker {
+        let args = WorkerArgs {
+            config: concat!(env!("CARGO_MANIFEST_DIR"), "/src/worker/test-config.json").into(),
+            http_address: ([127, 0, 0, 1], 0).into(),
+            log_format: logs::Format::Json,
+            log_filter: String::new(),
+        };
+        Worker::new(&args).unwrap()
+    }
+
+    async fn until(jobs: &Jobs, is_expected: impl Fn(&WorkerStats) -> bool) {
+        let (began, mut polls) = (Instant::now(), tokio::time::interval(POLL));
+        while !is_expected(&jobs.stats().snapshot()) {
+            assert!(
+                began.elapsed() < Duration::from_mins(1),
+                "{:?}",
+                jobs.stats().snapshot()
+            );
+            polls.tick().await;
+        }
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_worker_is_not_ready_while_kafka_forbids_its_group() {
+        let kafka = MockCluster::new(1).unwrap();
+        kafka.create_topic("jobs", 1, 1).unwrap();
+        let refusals = [RDKafkaRespErr::RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED; 1000];
+        kafka.request_errors(RDKafkaApiKey::FindCoordinator, &refusals);
+        let (cluster, stop) = (
+            cluster_at(&kafka.bootstrap_servers()),
+            CancellationToken::new(),
+        );
+        let story = async |jobs: Jobs| {
+            let running = tokio::spawn(consume(
+                cluster,
+                "pool".to_owned(),
+                jobs.clone(),
+                stop.clone(),
+            ));
+            // It also stops the worker after a failed assertion.
+            let stop = stop.drop_guard();
+            until(&jobs, |stats| {
+                let kind = stats.last_error.as_ref().map(|error| error.kind);
+                !stats.connected && kind == Some(BrokerErrorKind::AccessRefused)
+            })
+            .await;
+            kafka.clear_request_errors(RDKafkaApiKey::FindCoordinator);
+            until(&jobs, |stats| stats.connected && stats.last_error.is_none()).await;
+            drop(stop);
+            running.await?
+        };
+        worker().run(story).await.unwrap();
     }
 }

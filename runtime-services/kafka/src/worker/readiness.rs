@@ -17,24 +17,25 @@ use rdkafka::{
 
 use crate::client::{self, Cluster, LastError};
 
-/// Checks in a row in which the two clients get different results. A single one may be bad luck with a lost node.
-const DIFFERENCES_FOR_RESTART: u32 = 2;
+/// A single disagreement may be bad luck with a lost node.
+const DISAGREEMENTS_FOR_RESTART: u32 = 2;
 
-pub(super) struct Reach<'a> {
+pub(super) struct ReadinessCheck<'a> {
     cluster: &'a Cluster,
     topic: &'a str,
     /// Time limit of one question.
     timeout: Duration,
-    differences: u32,
+    /// Checks in a row in which the worker's client and a new one have got different results.
+    disagreements: u32,
 }
 
-impl<'a> Reach<'a> {
+impl<'a> ReadinessCheck<'a> {
     pub(super) fn new(cluster: &'a Cluster, topic: &'a str, timeout: Duration) -> Self {
         Self {
             cluster,
             topic,
             timeout,
-            differences: 0,
+            disagreements: 0,
         }
     }
 
@@ -46,12 +47,12 @@ impl<'a> Reach<'a> {
         errors: &LastError,
     ) -> Result<(), BrokerError> {
         let is_refusal = |error: &BrokerError| error.kind == BrokerErrorKind::AccessRefused;
-        let differences = std::mem::take(&mut self.differences);
+        let disagreements = std::mem::take(&mut self.disagreements);
         match self.ask(own) {
             Ok(()) => match errors.recent().filter(is_refusal) {
                 // The library also reports a refusal when a node ends during a login.
                 Some(refusal) if self.ask_new_client(errors).is_err() => {
-                    self.differences = differences + 1;
+                    self.disagreements = disagreements + 1;
                     Err(refusal)
                 }
                 _ => Ok(()),
@@ -61,7 +62,7 @@ impl<'a> Reach<'a> {
                 self.ask_new_client(errors)?;
                 // Kafka may have returned only now.
                 self.ask(own).map_err(|_| {
-                    self.differences = differences + 1;
+                    self.disagreements = disagreements + 1;
                     client::describe(&error)
                 })
             }
@@ -70,7 +71,7 @@ impl<'a> Reach<'a> {
     }
 
     pub(super) fn needs_restart(&self) -> bool {
-        self.differences >= DIFFERENCES_FOR_RESTART
+        self.disagreements >= DISAGREEMENTS_FOR_RESTART
     }
 
     /// It adds its errors to those of the worker, so a cause stays known if one attempt does not show it.
@@ -105,28 +106,46 @@ mod tests {
     #[test]
     fn a_client_that_has_forgotten_all_nodes_needs_a_restart() {
         let node = ScriptedNode::start();
-        let (own, mut reach) = (
+        let (own, mut readiness) = (
             client_of(&node),
-            Reach::new(&node.cluster, TOPIC, Duration::from_secs(1)),
+            ReadinessCheck::new(&node.cluster, TOPIC, Duration::from_secs(1)),
         );
         node.be_forgotten_by(&own);
         eventually(|| {
-            assert!(reach.check(&own, own.context()).is_err());
-            reach.needs_restart()
+            assert!(readiness.check(&own, own.context()).is_err());
+            readiness.needs_restart()
+        });
+    }
+
+    #[test]
+    fn a_password_that_only_works_on_open_connections_needs_a_restart() {
+        let node = ScriptedNode::start();
+        let own = client_of(&node);
+        let mut readiness = ReadinessCheck::new(&node.cluster, TOPIC, Duration::from_secs(1));
+        // The first answer comes over a connection that the client only uses to find the nodes.
+        for _ in 0..2 {
+            eventually(|| readiness.check(&own, own.context()).is_ok());
+        }
+        node.refuse_new_connections();
+        eventually(|| {
+            let refusal = KafkaError::Global(RDKafkaErrorCode::Authentication);
+            own.context().error(refusal, "wrong password");
+            assert!(readiness.check(&own, own.context()).is_err());
+            readiness.needs_restart()
         });
     }
 
     #[test]
     fn a_refusal_that_a_new_client_does_not_get_is_not_reported() {
         let node = ScriptedNode::start();
-        let (own, mut reach) = (
+        let (own, mut readiness) = (
             client_of(&node),
-            Reach::new(&node.cluster, TOPIC, Duration::from_secs(30)),
+            ReadinessCheck::new(&node.cluster, TOPIC, Duration::from_secs(30)),
         );
         own.context().error(
             KafkaError::Global(RDKafkaErrorCode::Authentication),
             "the node has ended",
         );
-        assert_eq!(reach.check(&own, own.context()), Ok(()));
+        assert_eq!(readiness.check(&own, own.context()), Ok(()));
     }
 }
