@@ -54,6 +54,9 @@ impl fmt::Debug for Cluster {
 impl Cluster {
     /// Settings of a client. Kafka shows `name` in its logs and in the members of a group.
     pub(crate) fn config(&self, name: &str) -> ClientConfig {
+        // Before the first client, this turns off OpenSSL's cleanup at the end of the process. Threads of
+        // librdkafka still run then, and would crash on its freed locks.
+        openssl_sys::init();
         let mut config = ClientConfig::new();
         config
             .set("client.id", name)
