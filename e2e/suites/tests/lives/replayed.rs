@@ -35,6 +35,11 @@ lives! {
         "mongodb", "start lose-volume:0 undo";
     mongodb_takes_no_data_from_the_volumes_of_removed_members:
         "mongodb", "start:mongodb.members=3 toggle:backup usual:mongodb.members=1 reapply-changed:mongodb.members=3";
+    a_cache_that_is_applied_again_with_fewer_replicas_keeps_the_keys_of_its_last_primary:
+        "replicated", "start:valkey.replicasPerShard=1 lose-volume:0 +lose-pod:0 +reapply-changed:valkey.replicasPerShard=0 \
+                       reapply usual:valkey.replicasPerShard=1 keep-away:0 +reapply-changed:valkey.replicasPerShard=0";
+    a_shard_that_is_applied_again_without_replicas_keeps_the_keys_of_its_last_primary:
+        "sharded", "start:valkey.replicasPerShard=1 keep-away:0 +reapply-changed:valkey.replicasPerShard=0 reapply";
     a_shard_that_has_started_empty_keeps_its_keys_when_removed_replicas_return:
         "sharded", "start:valkey.replicasPerShard=1 keep-away:2 usual:valkey.replicasPerShard=0 lose-volume:1 \
                     lose-volume:1 usual:valkey.replicasPerShard=1";

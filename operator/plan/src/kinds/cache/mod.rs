@@ -16,6 +16,7 @@ mod failover;
 mod flows;
 mod formation;
 mod helpers;
+mod kept_volumes;
 pub mod machine;
 pub mod placement;
 mod progress;
@@ -89,9 +90,7 @@ impl Reconcile for CacheTier {
             Hosting::Own(cache) => [
                 ObjectName::secrets(build::secrets(cache)),
                 ObjectName::secrets(tls::secrets(cache.proxy.as_ref())),
-                cache
-                    .volumes
-                    .claims(workloads::pods(cache, observed), observed),
+                workloads::claims(cache, observed),
             ]
             .concat(),
             Hosting::External(cache) => ObjectName::secrets(external::secrets(cache)),
@@ -169,7 +168,7 @@ fn plan(
 ) -> Report<CacheTierStatus> {
     let credentials = CacheCredentials::of(cache, observed);
     let certificate = Certificate::of(cache.proxy.as_ref(), observed, now);
-    let nodes = workloads::to_create(&cache.shape, cache.formation.as_ref(), recorded, observed);
+    let nodes = workloads::to_create(cache, recorded, observed);
     let cache = &build::keep_rendering(cache, &credentials, &nodes, observed);
     let objects = build::objects(cache, (&credentials, &certificate), &nodes, observed);
     let writes = |may_remove| {
@@ -199,6 +198,10 @@ fn plan(
     };
     let restart = step.and_then(|step| step.restart.as_deref());
     restarts::delay(&mut writes, restart, observed);
+    // First, because a claim is no longer read when its StatefulSet is gone.
+    writes
+        .list
+        .splice(..0, kept_volumes::marks(cache, may_remove, observed));
     writes
         .list
         .extend(cache.volumes.writes(&cache.tier, observed));

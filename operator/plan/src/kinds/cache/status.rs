@@ -11,7 +11,7 @@ use orlop_crds::{
 use super::{
     CacheCause, build,
     config::PORT,
-    conflicts,
+    conflicts, kept_volumes,
     progress::{NodeState, Progress},
     proxy, sentinels, sizes,
     tls::Certificate,
@@ -176,7 +176,7 @@ impl View<'_> {
     }
 
     fn size(&self) -> Size {
-        self.cache.shape.running_size(self.cache.formation.as_ref())
+        kept_volumes::running_size(self.cache, self.observed)
     }
 
     /// Whether a ready cache has got another size or other pods in its spec.

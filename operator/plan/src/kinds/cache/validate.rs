@@ -12,6 +12,7 @@ use orlop_crds::{
 use super::{
     FAILOVER_ANNOTATION, Restarts,
     external::ExternalCache,
+    kept_volumes,
     proxy::{self, Proxy},
     sizes,
 };
@@ -83,9 +84,15 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Hostin
                 "must have an image and pods with `mode: Replicated`, because it finds the primary";
             Err(Invalid::new("spec.proxy", message))
         }
-        (Some(valkey), None) => Ok(Hosting::Own(Box::new(own(
-            object, valkey, tier, proxy, settings,
-        )?))),
+        (Some(valkey), None) => {
+            let mut cache = own(object, valkey, tier, proxy, settings)?;
+            if cache.formation.is_none() {
+                cache.volumes = cache
+                    .volumes
+                    .with_removed(kept_volumes::beyond(&cache.shape));
+            }
+            Ok(Hosting::Own(Box::new(cache)))
+        }
         (None, Some(external)) => Ok(Hosting::External(Box::new(ExternalCache {
             tier,
             secret: external.secret_name.clone(),

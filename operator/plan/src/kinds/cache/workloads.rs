@@ -5,23 +5,22 @@ use std::collections::BTreeSet;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use orlop_crds::CacheTierStatus;
 
-use super::validate::ValidatedCache;
+use super::{kept_volumes::running_size, validate::ValidatedCache};
 use crate::{
     Kind, ObjectName, Observed,
     kube::pod_status,
-    protocols::valkey::shape::{Formation, Shape},
-    tier::restarts::pod_name,
+    tier::{Volumes, restarts::pod_name},
 };
 
 /// Shard and index of the nodes to create. A replica must avoid the zone of the first node of its
 /// shard, so it waits until the first nodes are scheduled.
 pub(super) fn to_create(
-    shape: &Shape,
-    formation: Option<&Formation>,
+    cache: &ValidatedCache,
     recorded: Option<&CacheTierStatus>,
     observed: &Observed,
 ) -> Vec<(u16, u16)> {
-    let size = shape.running_size(formation);
+    let (shape, formation) = (&cache.shape, cache.formation.as_ref());
+    let size = running_size(cache, observed);
     let is_scheduled = |shard| {
         observed
             .pod(&shape.pod(shard, 0))
@@ -45,7 +44,7 @@ pub(super) fn to_create(
 /// Pods of all nodes that must run or that still have a StatefulSet.
 pub(super) fn pods(cache: &ValidatedCache, observed: &Observed) -> BTreeSet<String> {
     let shape = &cache.shape;
-    let running = shape.running_size(cache.formation.as_ref()).positions();
+    let running = running_size(cache, observed).positions();
     let existing = observed.stateful_sets().map(pod_name);
     let existing = existing.filter(|pod| shape.position(pod).is_some());
     running
@@ -54,13 +53,24 @@ pub(super) fn pods(cache: &ValidatedCache, observed: &Observed) -> BTreeSet<Stri
         .collect()
 }
 
+/// The claims to read. While a cache starts or shrinks, these are all, because their marks may change.
+pub(super) fn claims(cache: &ValidatedCache, observed: &Observed) -> Vec<ObjectName> {
+    let pods = pods(cache, observed);
+    let mut claims = BTreeSet::new();
+    if cache.formation.is_none() || pods.len() > cache.shape.size.positions().count() {
+        claims.extend(pods.iter().map(|pod| Volumes::claim_of(pod)));
+    }
+    claims.extend(cache.volumes.claims(pods, observed));
+    claims.into_iter().collect()
+}
+
 /// The StatefulSets that must not be deleted, even if they are not among the desired objects.
 pub(super) fn to_keep(
     cache: &ValidatedCache,
     may_remove: bool,
     observed: &Observed,
 ) -> Vec<ObjectName> {
-    let size = cache.shape.running_size(cache.formation.as_ref());
+    let size = running_size(cache, observed);
     let is_kept = |set: &&StatefulSet| {
         let position = cache.shape.position(&pod_name(set));
         !may_remove || position.is_none_or(|(shard, index)| size.contains(shard, index))

@@ -269,6 +269,24 @@ fn the_user_chooses_among_different_volumes_whose_last_primary_is_unknown() {
 }
 
 #[test]
+fn keys_that_only_a_further_volume_has_wait_for_a_choice() {
+    let mut run = Run::start(1);
+    run.world.sentinels = Default::default();
+    (0..2).for_each(|at| run.world.kill(at, 5));
+    (run.world.nodes[0].writes, run.world.nodes[1].writes) = (Vec::new(), vec![1, 2]);
+    run.world.shape.size.replicas_per_shard = 0;
+    (run.formation, run.due) = (None, Vec::new());
+    run.wait(100);
+    let Some(CacheCause::CopiesDiffer(copies)) = run.cause.clone() else {
+        panic!("{:?}", run.cause);
+    };
+    assert_eq!((copies[0].1, copies[1].1), (2, 0));
+    run.world.shape.promotion = Some(copies[0].0.clone());
+    run.until_complete();
+    assert_eq!((run.primary(), run.lost(&[1, 2])), (0, 0));
+}
+
+#[test]
 fn a_requested_failover_happens_once() {
     let mut run = Run::start(1);
     let epoch = match &run.world.read().nodes["cache-0-0-0"].state {

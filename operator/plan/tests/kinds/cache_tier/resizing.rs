@@ -1,8 +1,8 @@
 //! Objects of a cache whose size changes.
 
 use orlop_crds::Reason;
-use orlop_plan::Write;
-use serde_json::json;
+use orlop_plan::{Object, Write, labels::EMPTIED};
+use serde_json::{Value, json};
 
 use super::{Simulation, updated};
 
@@ -62,4 +62,69 @@ fn no_node_is_deleted_without_an_answer_of_the_cluster() {
     for _ in 0..3 {
         assert_eq!(simulation.pass().status.pruning, []);
     }
+}
+
+fn claim(node: &str, is_marked: bool) -> Value {
+    json!({
+        "metadata": {"name": format!("data-cache-{node}-0"), "annotations": is_marked.then(|| json!({EMPTIED: "true"}))},
+        "spec": {"resources": {"requests": {"storage": "1Gi"}}}, "status": {"phase": "Bound"},
+    })
+}
+
+/// The claims that the next pass writes, each with whether it has the mark then.
+fn marks(simulation: &mut Simulation) -> Vec<(String, bool)> {
+    let mark = |write| match write {
+        Write::Update {
+            object: Object::PersistentVolumeClaim(claim),
+            ..
+        } => Some((claim.metadata.name?, claim.metadata.annotations.is_some())),
+        _ => None,
+    };
+    simulation
+        .pass()
+        .writes
+        .into_iter()
+        .filter_map(mark)
+        .collect()
+}
+
+#[test]
+fn a_cache_that_is_applied_again_starts_each_replica_that_it_had_last() {
+    let mut simulation = Simulation::new();
+    simulation
+        .tier
+        .spec
+        .valkey
+        .as_mut()
+        .unwrap()
+        .replicas_per_shard = Some(0);
+    simulation.claims = vec![claim("0-0", true), claim("2-1", false), claim("2-2", true)];
+    assert_eq!(
+        marks(&mut simulation),
+        [("data-cache-0-0-0".to_owned(), false)]
+    );
+    simulation.run_pods();
+    simulation.pass();
+    assert_eq!(
+        simulation.stateful_sets(),
+        Simulation::complete().stateful_sets()
+    );
+}
+
+#[test]
+fn the_claim_of_a_replica_is_marked_when_it_has_left_the_record() {
+    let mut simulation = Simulation::complete();
+    simulation
+        .tier
+        .spec
+        .valkey
+        .as_mut()
+        .unwrap()
+        .replicas_per_shard = Some(0);
+    simulation.claims = vec![claim("0-0", false), claim("0-1", false)];
+    assert_eq!(marks(&mut simulation), []);
+    assert_eq!(
+        marks(&mut simulation),
+        [("data-cache-0-1-0".to_owned(), true)]
+    );
 }

@@ -52,6 +52,10 @@ pub(super) fn recover(group: &Group<'_>) -> Pending {
 /// copies differ, the user chooses the one that replaces the others. `None` if they do not.
 fn choose_among_copies(group: &Group<'_>) -> Option<Pending> {
     let mut copies: Vec<_> = group.nodes.iter().filter(|node| keys(node) > 0).collect();
+    // A further volume may be that of a replica which was removed long ago, so an empty cache is a choice too.
+    if !copies.iter().any(|node| group.is_wanted(node)) {
+        copies.extend(group.nodes.iter().find(|node| group.is_wanted(node)));
+    }
     // Most caches grow, so a user who takes the first command should get the fullest copy.
     copies.sort_by_key(|node| Reverse(keys(node)));
     let first = keys(copies.first()?);
