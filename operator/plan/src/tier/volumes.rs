@@ -341,8 +341,11 @@ impl Volumes {
 
 /// Whether the claim is that of a node that has left its cluster.
 pub(crate) fn is_emptied(claim: &PersistentVolumeClaim) -> bool {
-    let annotations = claim.metadata.annotations.as_ref();
-    annotations.is_some_and(|annotations| annotations.contains_key(labels::EMPTIED))
+    emptied_mark(claim).is_some_and(|value| value == "true")
+}
+
+fn emptied_mark(claim: &PersistentVolumeClaim) -> Option<&String> {
+    claim.metadata.annotations.as_ref()?.get(labels::EMPTIED)
 }
 
 /// The write after which [`is_emptied`] has this value.
@@ -361,7 +364,10 @@ fn update(
     storage: &Storage,
     is_emptied: bool,
 ) -> Write {
-    let mark = || [(labels::EMPTIED.to_owned(), "true".to_owned())].into();
+    // Leaving the mark out would not remove it from a claim that a backup tool has created again, because that
+    // tool then owns it. So it becomes "false".
+    let has_mark = is_emptied || emptied_mark(claim).is_some();
+    let mark = || [(labels::EMPTIED.to_owned(), is_emptied.to_string())].into();
     Write::Update {
         resource_version: claim.metadata.resource_version.clone().unwrap_or_default(),
         object: Object::from(PersistentVolumeClaim {
@@ -369,7 +375,7 @@ fn update(
                 name: claim.metadata.name.clone(),
                 namespace: claim.metadata.namespace.clone(),
                 labels: Some(tier.selector()),
-                annotations: is_emptied.then(mark),
+                annotations: has_mark.then(mark),
                 ..ObjectMeta::default()
             },
             spec: Some(storage.spec()),

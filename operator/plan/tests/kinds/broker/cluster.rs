@@ -175,7 +175,7 @@ impl World {
             .find(|claim| claim["metadata"]["name"] == name)
         {
             assert!(
-                claim["metadata"]["annotations"][orlop_plan::labels::EMPTIED].is_null(),
+                claim["metadata"]["annotations"][orlop_plan::labels::EMPTIED] != "true",
                 "{name} is marked as empty"
             );
         } else {

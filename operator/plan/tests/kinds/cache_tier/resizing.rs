@@ -77,7 +77,10 @@ fn marks(simulation: &mut Simulation) -> Vec<(String, bool)> {
         Write::Update {
             object: Object::PersistentVolumeClaim(claim),
             ..
-        } => Some((claim.metadata.name?, claim.metadata.annotations.is_some())),
+        } => Some((
+            claim.metadata.name?,
+            claim.metadata.annotations?[EMPTIED].parse().unwrap(),
+        )),
         _ => None,
     };
     simulation
