@@ -25,6 +25,14 @@ async fn a_database_grows_gets_deleted_objects_again_and_keeps_its_rows() -> Res
         let tier = DataTier::start(namespace, fixture("database")?).await?;
         write_rows(&tier).await?;
         let password = tier.secret("binding", "password").await?;
+        for other in ["'other'", "null"] {
+            let change = format!("alter role current_user password {other}");
+            connect(&tier).await?.batch_execute(&change).await?;
+            eventually(WAIT_MAX, "the binding works again", async || {
+                connect(&tier).await
+            })
+            .await?;
+        }
         grows_without_a_restart(&tier).await?;
         tier.recreates_deleted_objects(OBJECTS).await?;
         has_all_rows(&tier, &password).await

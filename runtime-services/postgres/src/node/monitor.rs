@@ -55,8 +55,8 @@ struct Reading {
 #[derive(Default)]
 struct Monitor {
     client: Option<Client>,
-    /// The passwords with which this process has set up the database.
-    set_up: Option<Passwords>,
+    /// `None` until this process has set up the database.
+    set_up: Option<setup::Done>,
     /// The timeline for which the volume records this node as the primary.
     recorded: Option<u32>,
     /// Whether the standby has caught up since it started or was last detached for too long.
@@ -147,11 +147,14 @@ impl Monitor {
         (self.detached, self.stuck) = (None, None);
         let attempt = async {
             let passwords = Passwords::read()?;
-            if let Some(client) = &self.client
-                && self.set_up.as_ref() != Some(&passwords)
-            {
-                setup::run(node, client, &passwords).await?;
-                self.set_up = Some(passwords);
+            match (&self.client, &mut self.set_up) {
+                (None, _) => (),
+                (Some(client), Some(done)) if done.passwords == passwords => {
+                    done.keep_password(client).await?
+                }
+                (Some(client), set_up) => {
+                    *set_up = Some(setup::run(node, client, passwords).await?)
+                }
             }
             anyhow::Ok(())
         };

@@ -1,6 +1,6 @@
 //! Roles, the clients' database and its extensions. Every statement can be repeated.
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use orlop_agent::files;
 use orlop_contract::{
     backup::KEYS_DIR,
@@ -9,7 +9,7 @@ use orlop_contract::{
         USER_PASSWORD,
     },
 };
-use tokio_postgres::Client;
+use tokio_postgres::{Client, SimpleQueryMessage};
 
 use super::Node;
 use crate::sql;
@@ -38,11 +38,33 @@ impl Passwords {
     }
 }
 
+/// What a finished setup has stored in the database.
+pub(super) struct Done {
+    pub(super) passwords: Passwords,
+    /// The salted hash of the clients' password.
+    hash: String,
+}
+
+impl Done {
+    /// PostgreSQL lets each role change its own password, for example in a migration that was written for another
+    /// server. The database would then be ready and refuse its binding, so the password is set again.
+    pub(super) async fn keep_password(&mut self, client: &Client) -> Result<()> {
+        let stored = client.query_typed_one(&find_hash(USER), &[]).await?;
+        if stored.try_get::<_, Option<&str>>(0)? != Some(&self.hash) {
+            self.hash = role(client, USER, "login", &self.passwords.user).await?;
+            tracing::info!(
+                "a client or another node had set the clients' password, so that of the binding was set again"
+            );
+        }
+        Ok(())
+    }
+}
+
 /// Runs on the primary. The clients' role owns their database and has no other rights, except to
 /// name restore points.
-pub(super) async fn run(node: &Node, client: &Client, passwords: &Passwords) -> Result<()> {
+pub(super) async fn run(node: &Node, client: &Client, passwords: Passwords) -> Result<Done> {
     keep_session_defaults(client, "postgres").await?;
-    role(client, USER, "login", &passwords.user).await?;
+    let hash = role(client, USER, "login", &passwords.user).await?;
     database(node, client).await?;
     if node.config.patroni.is_some() {
         let password = &passwords.replication;
@@ -70,7 +92,7 @@ pub(super) async fn run(node: &Node, client: &Client, passwords: &Passwords) -> 
             created => created?,
         }
     }
-    Ok(())
+    Ok(Done { passwords, hash })
 }
 
 /// Creates the clients' database with the declared locale. An existing one keeps its own.
@@ -120,11 +142,23 @@ async fn keep_session_defaults(client: &Client, role: &str) -> Result<()> {
     Ok(client.batch_execute(&statements.concat()).await?)
 }
 
-async fn role(client: &Client, name: &str, rights: &str, password: &str) -> Result<()> {
-    let find = format!("select from pg_roles where rolname = '{name}'");
+fn find_hash(role: &str) -> String {
+    format!("select rolpassword from pg_authid where rolname = '{role}'")
+}
+
+/// Creates or changes a role, and returns the hash of its password as the same transaction has read it.
+async fn role(client: &Client, name: &str, rights: &str, password: &str) -> Result<String> {
+    let find = find_hash(name);
     let exists = !client.query_typed(&find, &[]).await?.is_empty();
     let verb = if exists { "alter" } else { "create" };
     let password = sql::literal(password);
-    let statement = format!("{verb} role {name} {rights} password {password}");
-    Ok(client.batch_execute(&statement).await?)
+    let statements = format!("{verb} role {name} {rights} password {password}; {find}");
+    let answers = client.simple_query(&statements).await?;
+    let hash = answers.iter().find_map(|answer| match answer {
+        SimpleQueryMessage::Row(row) => row.get(0),
+        _ => None,
+    });
+    Ok(hash
+        .with_context(|| format!("the role '{name}' has no password"))?
+        .to_owned())
 }
