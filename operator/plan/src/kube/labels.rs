@@ -67,7 +67,8 @@ pub const INTENT: &str = "orlop.dev/intent";
 pub const ADMITTED: &str = "orlop.dev/admitted";
 /// Annotation of a tier's StatefulSets: version of the code that built them. Without it, version 1.
 pub const RENDERING: &str = "orlop.dev/rendering";
-/// Annotation of a claim: its node has left its cluster, and other nodes have all its data.
+/// Annotation of a claim: its node has left its cluster, and other nodes have all its data. What remains on the
+/// volume, such as the keys of a cache replica, is outdated.
 pub const EMPTIED: &str = "orlop.dev/emptied";
 /// Annotation: resource version of the owner at the last write.
 pub const OWNER_VERSION: &str = "orlop.dev/owner-version";

@@ -413,6 +413,11 @@ pub(crate) fn is_waiting(claim: &PersistentVolumeClaim) -> bool {
     phase.is_none_or(|phase| phase == "Pending")
 }
 
+/// Whether a node could find data on the claim. One that is made from a snapshot may wait for its first pod.
+pub(crate) fn may_have_data(claim: &PersistentVolumeClaim) -> bool {
+    (!is_waiting(claim) || has_source(claim)) && claim.metadata.deletion_timestamp.is_none()
+}
+
 /// Size of the claim's volume, or the requested one while it has none.
 fn capacity(claim: &PersistentVolumeClaim) -> Option<Quantity> {
     let of_volume = || claim.status.as_ref()?.capacity.as_ref()?.get(STORAGE);

@@ -12,11 +12,11 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use super::{Shape, Size, validate::ValidatedCache};
 use crate::{
     ObjectName, Observed, Write,
-    tier::{Volumes, is_emptied, is_waiting, set_emptied},
+    tier::{Volumes, is_emptied, may_have_data, set_emptied},
 };
 
-/// The claims that further replicas would have.
-pub(super) fn beyond(shape: &Shape) -> Vec<ObjectName> {
+/// The claims of the replicas that each shard could have in addition to the declared ones.
+pub(super) fn claims_of_further_replicas(shape: &Shape) -> Vec<ObjectName> {
     let all = Size {
         shards: shape.size.shards,
         ..Size::MAX
@@ -35,7 +35,7 @@ pub(super) fn running_size(cache: &ValidatedCache, observed: &Observed) -> Size 
     let kept = observed
         .claims
         .iter()
-        .filter(|claim| has_volume(claim) && !is_emptied(claim));
+        .filter(|claim| may_have_data(claim) && !is_emptied(claim));
     cache.shape.size_with(kept.filter_map(pod_of))
 }
 
@@ -48,20 +48,14 @@ pub(super) fn marks(
     let size = running_size(cache, observed);
     let write = |claim| {
         let (shard, index) = cache.shape.position(pod_of(claim)?)?;
-        let runs = size.contains(shard, index);
-        let is_due = if is_emptied(claim) {
-            runs
-        } else {
-            !runs && removes_nodes
-        };
-        is_due.then(|| set_emptied(&cache.tier, claim, !runs))?
+        match (size.contains(shard, index), is_emptied(claim)) {
+            (true, true) => set_emptied(&cache.tier, claim, false),
+            (false, false) if removes_nodes => set_emptied(&cache.tier, claim, true),
+            _ => None,
+        }
     };
-    let claims = observed.claims.iter().filter(|claim| has_volume(claim));
+    let claims = observed.claims.iter().filter(|claim| may_have_data(claim));
     claims.filter_map(write).collect()
-}
-
-fn has_volume(claim: &PersistentVolumeClaim) -> bool {
-    !is_waiting(claim) && claim.metadata.deletion_timestamp.is_none()
 }
 
 fn pod_of(claim: &PersistentVolumeClaim) -> Option<&str> {

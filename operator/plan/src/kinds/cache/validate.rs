@@ -89,7 +89,7 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Hostin
             if cache.formation.is_none() {
                 cache.volumes = cache
                     .volumes
-                    .with_removed(kept_volumes::beyond(&cache.shape));
+                    .with_removed(kept_volumes::claims_of_further_replicas(&cache.shape));
             }
             Ok(Hosting::Own(Box::new(cache)))
         }

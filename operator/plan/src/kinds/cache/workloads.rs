@@ -53,7 +53,8 @@ pub(super) fn pods(cache: &ValidatedCache, observed: &Observed) -> BTreeSet<Stri
         .collect()
 }
 
-/// The claims to read. While a cache starts or shrinks, these are all, because their marks may change.
+/// The claims to read. While a cache starts or shrinks, that of each node is read, because it may gain or lose the
+/// [mark of a removed node](super::kept_volumes::marks).
 pub(super) fn claims(cache: &ValidatedCache, observed: &Observed) -> Vec<ObjectName> {
     let pods = pods(cache, observed);
     let mut claims = BTreeSet::new();

@@ -249,14 +249,20 @@ fn the_user_decides_on_a_restarted_replica_while_the_primary_is_away() {
     assert_eq!((run.primary(), run.lost(&run.world.replicated)), (1, 0));
 }
 
-#[test]
-fn the_user_chooses_among_different_volumes_whose_last_primary_is_unknown() {
+/// A cache that is applied again on two volumes with these writes. No record names its last primary.
+fn applied_again(first: &[u32], second: &[u32]) -> Run {
     let mut run = Run::start(1);
     run.world.sentinels = Default::default();
     (0..2).for_each(|at| run.world.kill(at, 5));
-    // The replica has been away, and still has keys that the primary has deleted since.
-    (run.world.nodes[0].writes, run.world.nodes[1].writes) = (vec![3], vec![1, 2]);
+    (run.world.nodes[0].writes, run.world.nodes[1].writes) = (first.into(), second.into());
     (run.formation, run.due) = (None, Vec::new());
+    run
+}
+
+#[test]
+fn the_user_chooses_among_different_volumes_whose_last_primary_is_unknown() {
+    // The replica has been away, and still has keys that the primary has deleted since.
+    let mut run = applied_again(&[3], &[1, 2]);
     run.wait(100);
     assert_eq!(run.world.primary_of_clients(), None);
     let Some(CacheCause::CopiesDiffer(copies)) = run.cause.clone() else {
@@ -270,12 +276,8 @@ fn the_user_chooses_among_different_volumes_whose_last_primary_is_unknown() {
 
 #[test]
 fn keys_that_only_a_further_volume_has_wait_for_a_choice() {
-    let mut run = Run::start(1);
-    run.world.sentinels = Default::default();
-    (0..2).for_each(|at| run.world.kill(at, 5));
-    (run.world.nodes[0].writes, run.world.nodes[1].writes) = (Vec::new(), vec![1, 2]);
+    let mut run = applied_again(&[], &[1, 2]);
     run.world.shape.size.replicas_per_shard = 0;
-    (run.formation, run.due) = (None, Vec::new());
     run.wait(100);
     let Some(CacheCause::CopiesDiffer(copies)) = run.cause.clone() else {
         panic!("{:?}", run.cause);

@@ -174,9 +174,10 @@ impl World {
             .iter()
             .find(|claim| claim["metadata"]["name"] == name)
         {
+            let mark = &claim["metadata"]["annotations"][orlop_plan::labels::EMPTIED];
             assert!(
-                claim["metadata"]["annotations"][orlop_plan::labels::EMPTIED] != "true",
-                "{name} is marked as empty"
+                mark.is_null() || mark == "false",
+                "{name} has the mark {mark}"
             );
         } else {
             let mut claim = set["spec"]["volumeClaimTemplates"][0].clone();

@@ -91,40 +91,43 @@ fn marks(simulation: &mut Simulation) -> Vec<(String, bool)> {
         .collect()
 }
 
+fn without_replicas(mut simulation: Simulation, claims: Vec<Value>) -> Simulation {
+    let valkey = simulation.tier.spec.valkey.as_mut().unwrap();
+    valkey.replicas_per_shard = Some(0);
+    simulation.claims = claims;
+    simulation
+}
+
 #[test]
 fn a_cache_that_is_applied_again_starts_each_replica_that_it_had_last() {
-    let mut simulation = Simulation::new();
-    simulation
-        .tier
-        .spec
-        .valkey
-        .as_mut()
-        .unwrap()
-        .replicas_per_shard = Some(0);
-    simulation.claims = vec![claim("0-0", true), claim("2-1", false), claim("2-2", true)];
-    assert_eq!(
-        marks(&mut simulation),
-        [("data-cache-0-0-0".to_owned(), false)]
-    );
-    simulation.run_pods();
-    simulation.pass();
-    assert_eq!(
-        simulation.stateful_sets(),
-        Simulation::complete().stateful_sets()
-    );
+    let mut empty = claim("2-1", false);
+    empty["status"]["phase"] = json!("Pending");
+    let mut from_snapshot = empty.clone();
+    from_snapshot["spec"]["dataSourceRef"] = json!({"kind": "VolumeSnapshot", "name": "nightly"});
+    let all = Simulation::complete().stateful_sets();
+    for (kept, starts) in [
+        (claim("2-1", false), true),
+        (from_snapshot, true),
+        (empty, false),
+    ] {
+        let claims = vec![claim("0-0", true), kept.clone(), claim("2-2", true)];
+        let mut simulation = without_replicas(Simulation::new(), claims);
+        assert_eq!(
+            marks(&mut simulation),
+            [("data-cache-0-0-0".to_owned(), false)]
+        );
+        simulation.run_pods();
+        simulation.pass();
+        let mut expected = all.clone();
+        expected.retain(|name| starts || name.ends_with("-0"));
+        assert_eq!(simulation.stateful_sets(), expected, "{kept}");
+    }
 }
 
 #[test]
 fn the_claim_of_a_replica_is_marked_when_it_has_left_the_record() {
-    let mut simulation = Simulation::complete();
-    simulation
-        .tier
-        .spec
-        .valkey
-        .as_mut()
-        .unwrap()
-        .replicas_per_shard = Some(0);
-    simulation.claims = vec![claim("0-0", false), claim("0-1", false)];
+    let claims = vec![claim("0-0", false), claim("0-1", false)];
+    let mut simulation = without_replicas(Simulation::complete(), claims);
     assert_eq!(marks(&mut simulation), []);
     assert_eq!(
         marks(&mut simulation),

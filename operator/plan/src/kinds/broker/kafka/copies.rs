@@ -6,7 +6,7 @@ use orlop_crds::{Fix, Reason, RootCause};
 
 use crate::{
     Observed,
-    tier::{Volumes, is_waiting, nodes::Nodes},
+    tier::{Volumes, may_have_data, nodes::Nodes},
 };
 
 /// Why a new broker must not start from the volumes that an earlier one has left.
@@ -15,7 +15,7 @@ pub(super) fn other_size(nodes: &Nodes, observed: &Observed) -> Option<RootCause
         return None;
     }
     let claims = (0..3).map(|index| Volumes::claim_of(&nodes.pod_name(index)).name);
-    let has_data = |name: &String| observed.claim(name).is_some_and(|claim| !is_waiting(claim));
+    let has_data = |name: &String| observed.claim(name).is_some_and(may_have_data);
     let kept: Vec<_> = claims.filter(has_data).collect();
     let is_single = *kept.last()? == Volumes::claim_of(&nodes.pod_name(0)).name;
     let earlier = if is_single { 1 } else { 3 };
