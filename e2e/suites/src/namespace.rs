@@ -171,8 +171,19 @@ impl TestNamespace {
     /// # Errors
     /// When it fails. The error holds what it printed to standard error.
     pub async fn kubectl(&self, command: &str) -> Result<String> {
-        let arguments = command.split(' ').chain(["--namespace", self.name()]);
+        let arguments = ["--namespace", self.name()]
+            .into_iter()
+            .chain(command.split(' '));
         self.cluster.kubectl(&arguments.collect::<Vec<_>>()).await
+    }
+
+    /// Runs a program in a pod and returns its output.
+    ///
+    /// # Errors
+    /// When it fails. The error holds what it printed to standard error.
+    pub async fn exec(&self, pod: &str, command: &[&str]) -> Result<String> {
+        let exec = ["exec", "--namespace", self.name(), pod, "--"];
+        self.cluster.kubectl(&[&exec, command].concat()).await
     }
 
     /// Cluster IP of a Service. This machine has a route to it.

@@ -117,10 +117,8 @@ async fn connect_clients_to(
     // A worker has two connections, so only one of nine attempts leads both to this node.
     eventually(WAIT_MAX * 3, "the other nodes have no client", async || {
         for other in others.iter().map(Pod::name_any) {
-            let pod = ["exec", "--namespace", namespace.name(), &other, "--"];
             let close = ["rabbitmqctl", "close_all_connections", "--global", "moved"];
-            let command = [&pod[..], &close].concat();
-            let output = namespace.cluster.kubectl(&command).await?;
+            let output = namespace.exec(&other, &close).await?;
             ensure!(output.contains("Closed 0 connections"), "{output}");
         }
         Ok(())

@@ -137,10 +137,8 @@ async fn require_free_space(namespace: &TestNamespace, bytes: u64) -> Result<()>
     );
     let script = "exec erl -noinput -hidden -name test@127.0.0.1 \
                   -setcookie \"$RABBITMQ_ERLANG_COOKIE\" -eval \"$1\"";
-    let exec = ["exec", "broker-0", "-n", namespace.name(), "--"];
     let shell = ["sh", "-c", script, "sh", &call];
-    let command = [&exec[..], &shell].concat();
-    let response = namespace.cluster.kubectl(&command).await?;
+    let response = namespace.exec("broker-0", &shell).await?;
     ensure!(response.trim() == "ok", "the broker responds {response}");
     Ok(())
 }

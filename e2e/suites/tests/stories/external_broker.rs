@@ -52,8 +52,8 @@ async fn an_api_publishes_to_a_rabbitmq_with_tls_and_workers_scale_on_it() -> Re
         namespace.cluster.kubectl(&restart).await?;
         an_event_starts_a_worker(namespace, &app).await?;
 
-        let restrict = ["exec", "-n", namespace.name(), "broker-0", "--", "rabbitmqctl", "set_vhost_limits", "-p", "orlop", r#"{"max-queues": 1}"#];
-        namespace.cluster.kubectl(&restrict).await?;
+        let restrict = ["rabbitmqctl", "set_vhost_limits", "-p", "orlop", r#"{"max-queues": 1}"#];
+        namespace.exec("broker-0", &restrict).await?;
         a_refusal_is_named(namespace, &app, "rabbitmq/queues", ["orders", "refunds"]).await
     })
     .await

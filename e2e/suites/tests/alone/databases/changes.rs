@@ -105,10 +105,9 @@ async fn verifies_the_certificate(database: &Database) -> Result<()> {
     let (namespace, authority) = (&database.namespace, database.binding("ca.crt").await?);
     for key in ["uri", "read-uri", "pooled-uri"] {
         let uri = database.binding(key).await?;
-        let pod = ["exec", "--namespace", namespace.name(), "database-0", "--"];
-        let command = [&pod[..], &["sh", "-c", script, "sh", &authority, &uri]].concat();
+        let command = ["sh", "-c", script, "sh", &authority, &uri];
         eventually(WAIT_MAX, format!("psql verifies '{key}'"), async || {
-            let answer = namespace.cluster.kubectl(&command).await?;
+            let answer = namespace.exec("database-0", &command).await?;
             ensure!(answer.trim() == "42", "{answer}");
             Ok(())
         })

@@ -148,10 +148,8 @@ async fn alerts_fire_while_jobs_wait_or_fail_or_queries_are_slow() -> Result<()>
         Box::pin(under_load(&shop, failing)).await?;
 
         let sql = async |statements| {
-            let pod = ["exec", "--namespace", namespace.name(), "shop-db-0", "--"];
             let psql = ["psql", "-U", "postgres", "-d", "app", "-c", statements];
-            let arguments = [&pod[..], &psql].concat();
-            namespace.cluster.kubectl(&arguments).await.map(drop)
+            namespace.exec("shop-db-0", &psql).await.map(drop)
         };
         let speed_up = async |()| sql("drop function slow cascade").await;
         let slow = faults::QUERIES.check(namespace, &prometheus, sql(SLOW_ORDERS), speed_up);
