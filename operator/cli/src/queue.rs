@@ -80,7 +80,11 @@ async fn requeue(args: &Requeue, cluster: &Cluster) -> Result<(), Failure> {
     let limit = args.limit.unwrap_or(u32::MAX);
     let result = if broker.is_kafka {
         let to = broker::owner(&queue).to_owned();
-        let groups = broker.groups(&to, cluster).await?;
+        let groups = broker
+            .groups(cluster)
+            .await?
+            .remove(&to)
+            .unwrap_or_default();
         let purpose = Purpose::Requeue { to, groups };
         Requeued {
             moved: kafka::remove(&broker, (&queue, &args.messages), (purpose, limit), cluster)

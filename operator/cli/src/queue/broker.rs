@@ -1,5 +1,7 @@
 //! Finds a broker and opens connections to it through the Kubernetes API.
 
+use std::collections::BTreeMap;
+
 use anyhow::{Context as _, anyhow};
 use orlop_contract::kafka::{AGENT_ROLE, TOKEN_KEY};
 use orlop_plan::Kind;
@@ -104,21 +106,24 @@ impl Broker {
         self.queues.iter().any(|name| name == owner(queue))
     }
 
-    /// The consumer groups of the worker pools on a topic.
+    /// The consumer groups of the worker pools, by the topic that they read.
     pub(super) async fn groups(
         &self,
-        topic: &str,
         cluster: &Cluster,
-    ) -> anyhow::Result<Vec<String>> {
-        let group = |stored: &StoredObject| {
-            let AnyObject::WorkerPool(pool) = &stored.object else {
-                return None;
-            };
-            let (source, group) = pool.kafka_group()?;
-            (source.broker == self.name && source.topic == topic).then(|| group.to_owned())
-        };
-        let pools = forward::step("find the pools", cluster.labelled("WorkerPool", "")).await?;
-        Ok(pools.iter().filter_map(group).collect())
+    ) -> anyhow::Result<BTreeMap<String, Vec<String>>> {
+        let mut groups = BTreeMap::<_, Vec<_>>::new();
+        for stored in forward::step("find the pools", cluster.labelled("WorkerPool", "")).await? {
+            if let AnyObject::WorkerPool(pool) = &stored.object
+                && let Some((source, group)) = pool.kafka_group()
+                && source.broker == self.name
+            {
+                groups
+                    .entry(source.topic.clone())
+                    .or_default()
+                    .push(group.to_owned());
+            }
+        }
+        Ok(groups)
     }
 
     /// Returns the password of RabbitMQ's administrator, or the token of Kafka's agent.

@@ -15,7 +15,7 @@ use orlop_contract::{
 use serde::{Serialize, de::DeserializeOwned};
 
 use super::{broker::Broker, management::ExistingQueue, message::View};
-use crate::{Failure, args::Messages, cluster::Cluster, forward, object::AnyObject};
+use crate::{Failure, args::Messages, cluster::Cluster, forward};
 
 /// Longest wait for a batch of records. A busy Kafka has 30 s for each of three attempts to copy a record, and
 /// the agent goes on if this command ends. So a shorter wait would report too few moved messages.
@@ -27,29 +27,14 @@ pub(super) async fn topics(
     broker: &Broker,
     cluster: &Cluster,
 ) -> anyhow::Result<Vec<ExistingQueue>> {
-    let pools = forward::step("find the pools", cluster.labelled("WorkerPool", "")).await?;
-    let readers = pools.iter().filter_map(|it| {
-        let AnyObject::WorkerPool(pool) = &it.object else {
-            return None;
-        };
-        let source = pool
-            .spec
-            .source
-            .kafka
-            .as_ref()
-            .filter(|it| it.broker == broker.name)?;
-        Some((
-            &source.topic,
-            source.group.clone().or(pool.metadata.name.clone()),
-        ))
-    });
+    let mut groups = broker.groups(cluster).await?;
     let names = broker.queues.iter().flat_map(|it| [it.clone(), dead(it)]);
     let all = state(broker, names.collect(), None, cluster).await?;
     let mut topics = Vec::new();
     for (name, topic) in all.topics {
         let mut ready = topic.records.filter(|_| !broker.queues.contains(&name));
-        for (_, group) in readers.clone().filter(|(topic, _)| **topic == name) {
-            let of_group = state(broker, vec![name.clone()], group, cluster).await?;
+        for group in groups.remove(&name).unwrap_or_default() {
+            let of_group = state(broker, vec![name.clone()], Some(group), cluster).await?;
             ready = ready.max(of_group.topics.get(&name).and_then(|it| it.lag));
         }
         topics.push(ExistingQueue {

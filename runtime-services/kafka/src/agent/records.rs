@@ -71,9 +71,8 @@ impl Agent {
                     // If a copy has failed too, the caller gets only that error.
                     tracing::warn!(%error, "failed to delete requeued dead letters, so they may return twice");
                 }
-                count = 0;
+                count = u32::try_from(results.len()).unwrap_or(u32::MAX);
                 for copy in results {
-                    count += 1;
                     too_large += u32::from(copy? == Copied::AsDeadLetter);
                 }
                 deleted?;

@@ -116,8 +116,8 @@ impl Lane {
         position.filter(|_| position.has_changed())
     }
 
-    /// Starts no further job, waits for the running one, and returns the position. After SIGTERM it
-    /// waits only for the drain time.
+    /// Starts no further job, waits for the running one, and returns the position. A worker that ends,
+    /// after SIGTERM or to restart itself, waits only for the drain time.
     pub(super) async fn finish(mut self) -> Option<i64> {
         self.stop.cancel();
         let drained = async {

@@ -278,17 +278,19 @@ impl ClientContext for Partitions {
 
 impl ConsumerContext for Partitions {
     fn pre_rebalance(&self, consumer: &GroupConsumer, rebalance: &Rebalance<'_>) {
-        // Each worker that joins gets an assignment, if only an empty one.
-        if let Rebalance::Assign(_) = rebalance {
-            *self.group_refusal() = None;
-        }
-        if let Rebalance::Revoke(list) = rebalance {
-            let partitions: Vec<_> = list
-                .elements()
-                .iter()
-                .map(TopicPartitionListElem::partition)
-                .collect();
-            self.hand_over(consumer, &partitions);
+        match rebalance {
+            // Each worker that joins gets an assignment, if only an empty one.
+            Rebalance::Assign(_) => *self.group_refusal() = None,
+            Rebalance::Revoke(list) => {
+                let partitions: Vec<_> = list
+                    .elements()
+                    .iter()
+                    .map(TopicPartitionListElem::partition)
+                    .collect();
+                self.hand_over(consumer, &partitions);
+            }
+            // rdkafka has already logged it.
+            Rebalance::Error(_) => (),
         }
     }
 }
