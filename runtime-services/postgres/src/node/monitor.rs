@@ -150,10 +150,10 @@ impl Monitor {
             match (&self.client, &mut self.set_up) {
                 (None, _) => (),
                 (Some(client), Some(done)) if done.passwords == passwords => {
-                    done.keep_password(client).await?
+                    done.keep_password(client).await?;
                 }
                 (Some(client), set_up) => {
-                    *set_up = Some(setup::run(node, client, passwords).await?)
+                    *set_up = Some(setup::run(node, client, passwords).await?);
                 }
             }
             anyhow::Ok(())
