@@ -90,6 +90,8 @@ pub(crate) enum Verb {
     Status(Status),
     /// Explain why an object is not ready: cause, fix, line, effect on users, and how to undo
     Why(Why),
+    /// Show the logs of all pods of an application or a component, and follow them through releases
+    Logs(crate::logs::Args),
     /// Show environments: their applications, the use of their quotas, and whether the next releases fit
     Env(crate::env::Args),
     /// Show the release of a new revision, and promote, abort, undo or pause it

@@ -6,6 +6,7 @@
 //! `cache` shows the nodes and the hot keys of caches, and asks for failovers. `job` starts jobs and
 //! lists their runs. `db` shows, backs up and restores databases, and connects to them. `client` generates
 //! what the clients of an API need. `env` shows environments. `doctor` checks a cluster and the installation.
+//! `logs` shows what the pods print.
 //!
 //! Results go to standard output, everything else to standard error. Scripts can rely on the exit codes:
 //! see [`Failure`].
@@ -24,6 +25,7 @@ mod forward;
 mod init;
 mod installed;
 mod job;
+mod logs;
 mod manifest;
 mod object;
 mod output;
@@ -84,6 +86,7 @@ fn run(args: Args) -> Result<ExitCode, Failure> {
         Verb::Doctor(doctor) => cluster::block_on(doctor::run(&doctor, connection)),
         Verb::Status(status) => cluster::block_on(status::run(&status, connection)),
         Verb::Env(verb) => cluster::block_on(env::run(&verb, connection)),
+        Verb::Logs(logs) => cluster::block_on(logs::run(&logs, connection)),
         Verb::Why(why) => cluster::block_on(why::run(&why, connection)),
         Verb::Release(verb) => cluster::block_on(release::run(&verb, connection)),
         Verb::Job(verb) => cluster::block_on(job::run(&verb, connection)),
