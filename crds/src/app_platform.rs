@@ -1,6 +1,7 @@
 //! AppPlatform: an application. It consists of one child object for each component, and the edge.
 
 mod job;
+mod secret;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::CustomResource;
@@ -17,6 +18,7 @@ use crate::{
 };
 
 pub use job::{ConcurrencyPolicy, JobComponent, JobRun, RunPhase};
+pub use secret::{GeneratedSecret, SecretEncoding, SecretRecord};
 
 /// Desired components of the application.
 #[derive(CustomResource, Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -95,9 +97,26 @@ pub struct AppPlatformSpec {
     )]
     pub jobs: Vec<JobComponent>,
 
+    /// Random values such as keys, which are generated once and never replaced by themselves. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(
+        length(max = 32),
+        extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
+    )]
+    pub secrets: Vec<GeneratedSecret>,
+
+    /// Further host names of components, such as `db`. They apply to the whole namespace. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(
+        length(max = 32),
+        extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
+    )]
+    pub host_names: Vec<HostName>,
+
     /// Release settings for all services, APIs and workers. A component can override each of them.
     /// Workers get only `promote`, `deadline` and `history`. A service with a `claim` for one writer
-    /// gets no `preview` and no `keepOld`. Default: the defaults of its settings.
+    /// or with `singleInstance` gets no `preview` and no `keepOld`, and one without a `port` no `drain` either.
+    /// Default: the defaults of its settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub release: Option<ReleaseStrategy>,
 
@@ -257,6 +276,10 @@ pub struct ApiComponent {
     {
         "rule": "!has(self.protocol) || self.protocol != 'TCP' || !has(self.routes) || self.routes.size() == 0",
         "message": "`routes` must not be set with `protocol: TCP`"
+    },
+    {
+        "rule": "has(self.port) || !has(self.routes) || self.routes.size() == 0",
+        "message": "`port` must be set with `routes`"
     }
 ]))]
 pub struct ServiceComponent {
@@ -273,9 +296,11 @@ pub struct ServiceComponent {
     #[schemars(length(min = 1, max = 512), regex(pattern = rules::IMAGE))]
     pub image: String,
 
-    /// Port of the container for requests.
+    /// Port of the container for requests. Without it, the program fetches its own work, and a new revision
+    /// starts only after its promotion. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 65535))]
-    pub port: i32,
+    pub port: Option<i32>,
 
     #[serde(flatten)]
     pub container: ContainerOptions,
@@ -318,6 +343,25 @@ pub struct ComponentUse {
     pub name: String,
 }
 
+/// Further host name of a component.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct HostName {
+    /// Host name. No other Service of the namespace may have it.
+    #[schemars(length(min = 1, max = 63), regex(pattern = rules::LABEL))]
+    pub name: String,
+    /// Component that answers. Default: the one with this name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 20), regex(pattern = rules::LABEL))]
+    pub component: Option<String>,
+}
+
+impl HostName {
+    #[must_use]
+    pub fn component(&self) -> &str {
+        self.component.as_ref().unwrap_or(&self.name)
+    }
+}
+
 crate::status! {
     /// Last observed state and recorded decisions.
     pub struct AppPlatformStatus {
@@ -331,6 +375,9 @@ crate::status! {
         /// Components that are no longer declared. Each is deleted when nothing needs it any more.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pub retiring: Vec<RetiringComponent>,
+        /// Generated secrets that have had a value. If the Secret of one is missing, it counts as lost.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub secrets: Vec<SecretRecord>,
         /// Certificates that the edge serves.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pub certificates: Vec<CertificateStatus>,

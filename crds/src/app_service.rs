@@ -43,8 +43,8 @@ use crate::{
         "message": "exactly one of `image`, `api` must be set"
     },
     {
-        "rule": "has(self.image) == has(self.port)",
-        "message": "`port` must be set with `image`, and only with it"
+        "rule": "!has(self.api) || !(has(self.port) || has(self.runAsGroup) || has(self.stopTimeout) || has(self.singleInstance))",
+        "message": "`port`, `runAsGroup`, `stopTimeout` and `singleInstance` must not be set with `api`"
     },
     {
         "rule": "!has(self.api) || !(has(self.command) || has(self.args) || has(self.probes) || has(self.uses))",
@@ -79,7 +79,8 @@ pub struct AppServiceSpec {
     #[schemars(length(min = 1, max = 512), regex(pattern = rules::IMAGE))]
     pub image: Option<String>,
 
-    /// Port of the container for requests. Required with `image`, and not allowed with `api`.
+    /// Port of the container for requests. Without it, the program fetches its own work, and a new revision
+    /// starts only after its promotion. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 65535))]
     pub port: Option<i32>,
@@ -129,6 +130,12 @@ pub struct AppServiceSpec {
 }
 
 impl AppServiceSpec {
+    /// Whether the service gets requests. An API has the port of its runtime.
+    #[must_use]
+    pub const fn has_port(&self) -> bool {
+        self.port.is_some() || self.api.is_some()
+    }
+
     /// The port of the container that an entry of `expose.ports` names.
     #[must_use]
     pub fn port_named(&self, name: &str) -> Option<i32> {
@@ -239,7 +246,7 @@ crate::status! {
         /// Label selector of the active revision's pods, for autoscalers.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub selector: Option<String>,
-        /// Address inside the cluster.
+        /// Address inside the cluster. Absent without a port.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub endpoint: Option<String>,
         /// Values in use, including defaults.

@@ -46,7 +46,7 @@ pub struct EnvironmentSpec {
     pub namespaces: Vec<String>,
 
     /// Level of the Pod Security Standards that new pods must meet. All pods of Orlop meet
-    /// `Restricted`. Default: Restricted.
+    /// `Restricted`, unless they have `runAsUser: 0`. Default: Restricted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_security: Option<PodSecurity>,
 

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Duration, rules};
+use crate::{Duration, pod::RunAs, rules};
 
 /// Container of a Job. It has the environment, the bindings, the ServiceAccount, the resources, the
 /// scheduling and the volumes of the service, but no persistent volumes.
@@ -25,6 +25,9 @@ pub struct JobContainer {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 256), inner(length(max = 4096)))]
     pub args: Vec<String>,
+
+    #[serde(flatten)]
+    pub run_as: RunAs,
 }
 
 /// Job that must succeed before any pod of a new revision starts, also before the first revision.

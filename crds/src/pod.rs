@@ -6,6 +6,7 @@
 mod env;
 mod expose;
 mod extensions;
+mod probe;
 mod volume;
 
 use std::collections::BTreeMap;
@@ -17,7 +18,8 @@ use crate::{Quantity, edge::AnnotationValue, network::Egress, release::Release, 
 
 pub use env::{EnvFrom, EnvVar, FieldReference, KeyReference, ResourceField, ResourceReference};
 pub use expose::{Expose, ExposeType, ExposedPort};
-pub use extensions::{FurtherContainer, PodExtensions, SidecarProbes};
+pub use extensions::{FurtherContainer, PodExtensions, RunAs, SidecarProbes};
+pub use probe::{Exec, HttpGet, HttpHeader, Probe, Probes, TcpSocket};
 pub use volume::{AccessMode, Claim, FileSource, Mount, Scratch, Volume};
 
 /// Environment, identity and scheduling of a program. Services, APIs, workers and jobs share them.
@@ -123,6 +125,16 @@ pub struct ContainerOptions {
     /// A change starts no release. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expose: Option<Expose>,
+
+    /// Time from the stop signal until the container is killed, in which it finishes its work. Default: 30s.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-kubernetes-validations" = rules::duration_between("1s", "24h")))]
+    pub stop_timeout: Option<crate::Duration>,
+
+    /// Whether a pod starts only after the last one has ended, also in a release and after an eviction. It is
+    /// for schedulers, and allows one replica. Default: false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub single_instance: bool,
 
     #[serde(flatten)]
     pub extensions: PodExtensions,
@@ -280,90 +292,6 @@ pub struct Amounts {
     /// Bytes, such as `128Mi`. Default: unset.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub memory: Option<Quantity>,
-}
-
-/// Probes of a container.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct Probes {
-    /// Delays the other probes until it has succeeded once. Default: with `liveness`, the same as
-    /// `readiness` or else `liveness`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub startup: Option<Probe>,
-    /// The replica gets requests only while this probe succeeds. Default: the container accepts
-    /// connections on `port`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub readiness: Option<Probe>,
-    /// The container is restarted when this probe fails. Default: none.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub liveness: Option<Probe>,
-}
-
-/// Probe with exactly one of `httpGet`, `tcpSocket` and `exec`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-#[schemars(extend("x-kubernetes-validations" = [{
-    "rule": "[has(self.httpGet), has(self.tcpSocket), has(self.exec)].filter(x, x).size() == 1",
-    "message": "exactly one of `httpGet`, `tcpSocket`, `exec` must be set"
-}]))]
-pub struct Probe {
-    /// Succeeds with a status from 200 to 399.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub http_get: Option<HttpGet>,
-    /// Succeeds with a connection.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub tcp_socket: Option<TcpSocket>,
-    /// Succeeds with exit code 0.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub exec: Option<Exec>,
-    /// Delay of the first probe. Default: 0.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 0, max = 3600))]
-    pub initial_delay_seconds: Option<i32>,
-    /// Time between probes. Default: 2.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1, max = 3600))]
-    pub period_seconds: Option<i32>,
-    /// Time limit. Default: 2.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1, max = 3600))]
-    pub timeout_seconds: Option<i32>,
-    /// Failures in a row until it fails. Default: 3, or 10 minutes for `startup`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1, max = 1000))]
-    pub failure_threshold: Option<i32>,
-}
-
-/// HTTP GET request.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct HttpGet {
-    /// Path with an optional query.
-    #[schemars(length(min = 1, max = 256), regex(pattern = rules::REQUEST_TARGET))]
-    pub path: String,
-    /// Port. Default: `port` of the service.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1, max = 65535))]
-    pub port: Option<i32>,
-}
-
-/// TCP connection.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct TcpSocket {
-    /// Port. Default: `port` of the service.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1, max = 65535))]
-    pub port: Option<i32>,
-}
-
-/// Command in the container.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct Exec {
-    /// Program and arguments, without a shell.
-    #[schemars(length(min = 1, max = 64), inner(length(max = 4096)))]
-    pub command: Vec<String>,
 }
 
 /// Taint that the pods tolerate.

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Duration,
     job::{JobCheck, Migrate},
+    pod::HttpHeader,
     rules,
 };
 
@@ -322,6 +323,13 @@ pub struct HttpCheck {
     /// Absolute path of the request, with an optional query.
     #[schemars(length(min = 1, max = 256), regex(pattern = rules::REQUEST_TARGET))]
     pub path: String,
+    /// Headers of the request, such as `Host`. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(
+        length(max = 8),
+        extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
+    )]
+    pub http_headers: Vec<HttpHeader>,
     /// Status of a good answer. Default: 200.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 100, max = 599))]

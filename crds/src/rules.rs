@@ -54,6 +54,8 @@ pub(crate) const BASE_PATH: &str = "^(/[a-z0-9-]+)+$";
 pub(crate) const HEADER_NAME: &str = "^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$";
 /// Value of an HTTP header that needs no quoting.
 pub(crate) const HEADER_WORD: &str = "^[-A-Za-z0-9._]+$";
+/// Value of an HTTP header that is sent as it is.
+pub(crate) const HEADER_VALUE: &str = "^[ -~]*$";
 /// Key of a label or taint, with an optional DNS prefix.
 pub const QUALIFIED_NAME: &str = concat!(
     "^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?",
@@ -449,6 +451,7 @@ pub fn pattern_meaning(pattern: &str) -> Option<&'static str> {
             "a path of one or more parts, each '/' with lowercase letters, digits or dashes after it"
         }
         HEADER_NAME => "letters and digits, with dashes between them, starting with a letter",
+        HEADER_VALUE => "printable ASCII characters on one line",
         HEADER_WORD => "letters, digits, dashes, dots and underscores",
         HOST => "a host name such as shop.example.com or *.example.com",
         ORIGIN => {

@@ -774,6 +774,30 @@ spec:
                                     maxLength: 256
                                     minLength: 1
                                     type: string
+                                  httpHeaders:
+                                    description: "Headers of the request, such as `Host`. Default: none."
+                                    items:
+                                      properties:
+                                        name:
+                                          description: Name of the header.
+                                          maxLength: 64
+                                          minLength: 1
+                                          pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                          type: string
+                                        value:
+                                          description: Its value.
+                                          maxLength: 1024
+                                          pattern: ^[ -~]*$
+                                          type: string
+                                      required:
+                                      - name
+                                      - value
+                                      type: object
+                                    maxItems: 8
+                                    type: array
+                                    x-kubernetes-list-map-keys:
+                                    - name
+                                    x-kubernetes-list-type: map
                                   path:
                                     description: Absolute path of the request, with an optional query.
                                     maxLength: 256
@@ -832,6 +856,20 @@ spec:
                                     minLength: 1
                                     pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                                     type: string
+                                  runAsGroup:
+                                    description: "Numeric group of this container. Default: that of its user."
+                                    format: int64
+                                    maximum: 2147483647.0
+                                    minimum: 0.0
+                                    type: integer
+                                  runAsUser:
+                                    description: |-
+                                      Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                                      the image, or 1000 if the image names its user.
+                                    format: int64
+                                    maximum: 2147483647.0
+                                    minimum: 0.0
+                                    type: integer
                                   timeout:
                                     description: "Time limit for all attempts together. Then the check is stopped and has failed. Default: 5m."
                                     maxLength: 32
@@ -974,6 +1012,20 @@ spec:
                                 twice as long. Default: 3.
                               format: int32
                               maximum: 10.0
+                              minimum: 0.0
+                              type: integer
+                            runAsGroup:
+                              description: "Numeric group of this container. Default: that of its user."
+                              format: int64
+                              maximum: 2147483647.0
+                              minimum: 0.0
+                              type: integer
+                            runAsUser:
+                              description: |-
+                                Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                                the image, or 1000 if the image names its user.
+                              format: int64
+                              maximum: 2147483647.0
                               minimum: 0.0
                               type: integer
                             timeout:
@@ -3786,6 +3838,31 @@ spec:
                     maxItems: 64
                     type: array
                 type: object
+              hostNames:
+                description: "Further host names of components, such as `db`. They apply to the whole namespace. Default: none."
+                items:
+                  description: Further host name of a component.
+                  properties:
+                    component:
+                      description: "Component that answers. Default: the one with this name."
+                      maxLength: 20
+                      minLength: 1
+                      pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                    name:
+                      description: Host name. No other Service of the namespace may have it.
+                      maxLength: 63
+                      minLength: 1
+                      pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                  required:
+                  - name
+                  type: object
+                maxItems: 32
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               isolated:
                 description: |-
                   Whether NetworkPolicies allow the pods only the connections that this spec declares. An
@@ -4067,6 +4144,7 @@ spec:
                         Containers that must succeed one after another before the main container starts. They have
                         the variables and files of `uses`. Default: none.
                       items:
+                        description: User and group of one container.
                         properties:
                           args:
                             description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -4260,6 +4338,20 @@ spec:
                               rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                             - message: "`requests.memory` must be less than or equal to `limits.memory`"
                               rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                          runAsGroup:
+                            description: "Numeric group of this container. Default: that of its user."
+                            format: int64
+                            maximum: 2147483647.0
+                            minimum: 0.0
+                            type: integer
+                          runAsUser:
+                            description: |-
+                              Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                              the image, or 1000 if the image names its user.
+                            format: int64
+                            maximum: 2147483647.0
+                            minimum: 0.0
+                            type: integer
                         required:
                         - image
                         - name
@@ -4378,13 +4470,19 @@ spec:
                       maximum: 10.0
                       minimum: 0.0
                       type: integer
-                    runAsUser:
-                      description: |-
-                        Numeric user of the main container. Default: the user of the image, or 1000 if the image has
-                        the name of a user instead of a number.
+                    runAsGroup:
+                      description: "Numeric group of this container. Default: that of its user."
                       format: int64
                       maximum: 2147483647.0
-                      minimum: 1.0
+                      minimum: 0.0
+                      type: integer
+                    runAsUser:
+                      description: |-
+                        Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                        the image, or 1000 if the image names its user.
+                      format: int64
+                      maximum: 2147483647.0
+                      minimum: 0.0
                       type: integer
                     schedule:
                       description: |-
@@ -4408,6 +4506,7 @@ spec:
                         Containers that run beside the main container. They start before the init containers, and
                         have the variables and files of `uses`. Default: none.
                       items:
+                        description: User and group of one container.
                         properties:
                           args:
                             description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -4591,6 +4690,30 @@ spec:
                                   httpGet:
                                     description: Succeeds with a status from 200 to 399.
                                     properties:
+                                      httpHeaders:
+                                        description: "Headers, such as `Host`. Default: none."
+                                        items:
+                                          properties:
+                                            name:
+                                              description: Name of the header.
+                                              maxLength: 64
+                                              minLength: 1
+                                              pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                              type: string
+                                            value:
+                                              description: Its value.
+                                              maxLength: 1024
+                                              pattern: ^[ -~]*$
+                                              type: string
+                                          required:
+                                          - name
+                                          - value
+                                          type: object
+                                        maxItems: 8
+                                        type: array
+                                        x-kubernetes-list-map-keys:
+                                        - name
+                                        x-kubernetes-list-type: map
                                       path:
                                         description: Path with an optional query.
                                         maxLength: 256
@@ -4667,6 +4790,30 @@ spec:
                                   httpGet:
                                     description: Succeeds with a status from 200 to 399.
                                     properties:
+                                      httpHeaders:
+                                        description: "Headers, such as `Host`. Default: none."
+                                        items:
+                                          properties:
+                                            name:
+                                              description: Name of the header.
+                                              maxLength: 64
+                                              minLength: 1
+                                              pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                              type: string
+                                            value:
+                                              description: Its value.
+                                              maxLength: 1024
+                                              pattern: ^[ -~]*$
+                                              type: string
+                                          required:
+                                          - name
+                                          - value
+                                          type: object
+                                        maxItems: 8
+                                        type: array
+                                        x-kubernetes-list-map-keys:
+                                        - name
+                                        x-kubernetes-list-type: map
                                       path:
                                         description: Path with an optional query.
                                         maxLength: 256
@@ -4743,6 +4890,30 @@ spec:
                                   httpGet:
                                     description: Succeeds with a status from 200 to 399.
                                     properties:
+                                      httpHeaders:
+                                        description: "Headers, such as `Host`. Default: none."
+                                        items:
+                                          properties:
+                                            name:
+                                              description: Name of the header.
+                                              maxLength: 64
+                                              minLength: 1
+                                              pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                              type: string
+                                            value:
+                                              description: Its value.
+                                              maxLength: 1024
+                                              pattern: ^[ -~]*$
+                                              type: string
+                                          required:
+                                          - name
+                                          - value
+                                          type: object
+                                        maxItems: 8
+                                        type: array
+                                        x-kubernetes-list-map-keys:
+                                        - name
+                                        x-kubernetes-list-type: map
                                       path:
                                         description: Path with an optional query.
                                         maxLength: 256
@@ -4835,6 +5006,20 @@ spec:
                               rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                             - message: "`requests.memory` must be less than or equal to `limits.memory`"
                               rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                          runAsGroup:
+                            description: "Numeric group of this container. Default: that of its user."
+                            format: int64
+                            maximum: 2147483647.0
+                            minimum: 0.0
+                            type: integer
+                          runAsUser:
+                            description: |-
+                              Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                              the image, or 1000 if the image names its user.
+                            format: int64
+                            maximum: 2147483647.0
+                            minimum: 0.0
+                            type: integer
                         required:
                         - image
                         - name
@@ -5105,7 +5290,8 @@ spec:
                 description: |-
                   Release settings for all services, APIs and workers. A component can override each of them.
                   Workers get only `promote`, `deadline` and `history`. A service with a `claim` for one writer
-                  gets no `preview` and no `keepOld`. Default: the defaults of its settings.
+                  or with `singleInstance` gets no `preview` and no `keepOld`, and one without a `port` no `drain` either.
+                  Default: the defaults of its settings.
                 properties:
                   deadline:
                     description: |-
@@ -5218,6 +5404,47 @@ spec:
                     minimum: 1.0
                     type: integer
                 type: object
+              secrets:
+                description: "Random values such as keys, which are generated once and never replaced by themselves. Default: none."
+                items:
+                  description: Random value that is generated once.
+                  properties:
+                    deletion:
+                      description: "`Delete` deletes the Secret together with the application. Default: `Keep`."
+                      enum:
+                      - Keep
+                      - Delete
+                      type: string
+                    encoding:
+                      description: "`Hex` has two digits for each byte. `Base64Url` with 32 bytes is a Fernet key. Default: `Alphanumeric`."
+                      enum:
+                      - Alphanumeric
+                      - Hex
+                      - Base64
+                      - Base64Url
+                      type: string
+                    length:
+                      description: "Number of random bytes, or of characters with `Alphanumeric`. Default: 32."
+                      format: int32
+                      maximum: 256.0
+                      minimum: 16.0
+                      type: integer
+                    name:
+                      description: |-
+                        Name by which `env`, `envFrom` and `volumes` of this application refer to it. The value is in the key
+                        `value` of the Secret `<application>.<name>`. If that Secret exists, nothing is generated.
+                      maxLength: 40
+                      minLength: 1
+                      pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                  required:
+                  - name
+                  type: object
+                maxItems: 32
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               services:
                 description: "Services, each with its own image. Default: none."
                 items:
@@ -5542,6 +5769,7 @@ spec:
                         Containers that must succeed one after another before the main container starts. They have
                         the variables and files of `uses`. Default: none.
                       items:
+                        description: User and group of one container.
                         properties:
                           args:
                             description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -5735,6 +5963,20 @@ spec:
                               rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                             - message: "`requests.memory` must be less than or equal to `limits.memory`"
                               rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                          runAsGroup:
+                            description: "Numeric group of this container. Default: that of its user."
+                            format: int64
+                            maximum: 2147483647.0
+                            minimum: 0.0
+                            type: integer
+                          runAsUser:
+                            description: |-
+                              Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                              the image, or 1000 if the image names its user.
+                            format: int64
+                            maximum: 2147483647.0
+                            minimum: 0.0
+                            type: integer
                         required:
                         - image
                         - name
@@ -5799,7 +6041,9 @@ spec:
                           !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
                           key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     port:
-                      description: Port of the container for requests.
+                      description: |-
+                        Port of the container for requests. Without it, the program fetches its own work, and a new revision
+                        starts only after its promotion. Default: none.
                       format: int32
                       maximum: 65535.0
                       minimum: 1.0
@@ -5864,6 +6108,30 @@ spec:
                             httpGet:
                               description: Succeeds with a status from 200 to 399.
                               properties:
+                                httpHeaders:
+                                  description: "Headers, such as `Host`. Default: none."
+                                  items:
+                                    properties:
+                                      name:
+                                        description: Name of the header.
+                                        maxLength: 64
+                                        minLength: 1
+                                        pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                        type: string
+                                      value:
+                                        description: Its value.
+                                        maxLength: 1024
+                                        pattern: ^[ -~]*$
+                                        type: string
+                                    required:
+                                    - name
+                                    - value
+                                    type: object
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
                                 path:
                                   description: Path with an optional query.
                                   maxLength: 256
@@ -5914,7 +6182,7 @@ spec:
                         readiness:
                           description: |-
                             The replica gets requests only while this probe succeeds. Default: the container accepts
-                            connections on `port`.
+                            connections on `port`, or without one has run for 5s.
                           properties:
                             exec:
                               description: Succeeds with exit code 0.
@@ -5939,6 +6207,30 @@ spec:
                             httpGet:
                               description: Succeeds with a status from 200 to 399.
                               properties:
+                                httpHeaders:
+                                  description: "Headers, such as `Host`. Default: none."
+                                  items:
+                                    properties:
+                                      name:
+                                        description: Name of the header.
+                                        maxLength: 64
+                                        minLength: 1
+                                        pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                        type: string
+                                      value:
+                                        description: Its value.
+                                        maxLength: 1024
+                                        pattern: ^[ -~]*$
+                                        type: string
+                                    required:
+                                    - name
+                                    - value
+                                    type: object
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
                                 path:
                                   description: Path with an optional query.
                                   maxLength: 256
@@ -6014,6 +6306,30 @@ spec:
                             httpGet:
                               description: Succeeds with a status from 200 to 399.
                               properties:
+                                httpHeaders:
+                                  description: "Headers, such as `Host`. Default: none."
+                                  items:
+                                    properties:
+                                      name:
+                                        description: Name of the header.
+                                        maxLength: 64
+                                        minLength: 1
+                                        pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                        type: string
+                                      value:
+                                        description: Its value.
+                                        maxLength: 1024
+                                        pattern: ^[ -~]*$
+                                        type: string
+                                    required:
+                                    - name
+                                    - value
+                                    type: object
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
                                 path:
                                   description: Path with an optional query.
                                   maxLength: 256
@@ -6106,6 +6422,30 @@ spec:
                                     maxLength: 256
                                     minLength: 1
                                     type: string
+                                  httpHeaders:
+                                    description: "Headers of the request, such as `Host`. Default: none."
+                                    items:
+                                      properties:
+                                        name:
+                                          description: Name of the header.
+                                          maxLength: 64
+                                          minLength: 1
+                                          pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                          type: string
+                                        value:
+                                          description: Its value.
+                                          maxLength: 1024
+                                          pattern: ^[ -~]*$
+                                          type: string
+                                      required:
+                                      - name
+                                      - value
+                                      type: object
+                                    maxItems: 8
+                                    type: array
+                                    x-kubernetes-list-map-keys:
+                                    - name
+                                    x-kubernetes-list-type: map
                                   path:
                                     description: Absolute path of the request, with an optional query.
                                     maxLength: 256
@@ -6164,6 +6504,20 @@ spec:
                                     minLength: 1
                                     pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                                     type: string
+                                  runAsGroup:
+                                    description: "Numeric group of this container. Default: that of its user."
+                                    format: int64
+                                    maximum: 2147483647.0
+                                    minimum: 0.0
+                                    type: integer
+                                  runAsUser:
+                                    description: |-
+                                      Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                                      the image, or 1000 if the image names its user.
+                                    format: int64
+                                    maximum: 2147483647.0
+                                    minimum: 0.0
+                                    type: integer
                                   timeout:
                                     description: "Time limit for all attempts together. Then the check is stopped and has failed. Default: 5m."
                                     maxLength: 32
@@ -6306,6 +6660,20 @@ spec:
                                 twice as long. Default: 3.
                               format: int32
                               maximum: 10.0
+                              minimum: 0.0
+                              type: integer
+                            runAsGroup:
+                              description: "Numeric group of this container. Default: that of its user."
+                              format: int64
+                              maximum: 2147483647.0
+                              minimum: 0.0
+                              type: integer
+                            runAsUser:
+                              description: |-
+                                Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                                the image, or 1000 if the image names its user.
+                              format: int64
+                              maximum: 2147483647.0
                               minimum: 0.0
                               type: integer
                             timeout:
@@ -6678,13 +7046,19 @@ spec:
                       x-kubernetes-validations:
                       - message: "`path` must be unique among the routes of the component with the same `host`"
                         rule: "self.all(r, self.exists_one(q, q.path == r.path && (has(q.host) ? q.host : '') == (has(r.host) ? r.host : '')))"
-                    runAsUser:
-                      description: |-
-                        Numeric user of the main container. Default: the user of the image, or 1000 if the image has
-                        the name of a user instead of a number.
+                    runAsGroup:
+                      description: "Numeric group of this container. Default: that of its user."
                       format: int64
                       maximum: 2147483647.0
-                      minimum: 1.0
+                      minimum: 0.0
+                      type: integer
+                    runAsUser:
+                      description: |-
+                        Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                        the image, or 1000 if the image names its user.
+                      format: int64
+                      maximum: 2147483647.0
+                      minimum: 0.0
                       type: integer
                     scale:
                       description: |-
@@ -6728,6 +7102,7 @@ spec:
                         Containers that run beside the main container. They start before the init containers, and
                         have the variables and files of `uses`. Default: none.
                       items:
+                        description: User and group of one container.
                         properties:
                           args:
                             description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -6911,6 +7286,30 @@ spec:
                                   httpGet:
                                     description: Succeeds with a status from 200 to 399.
                                     properties:
+                                      httpHeaders:
+                                        description: "Headers, such as `Host`. Default: none."
+                                        items:
+                                          properties:
+                                            name:
+                                              description: Name of the header.
+                                              maxLength: 64
+                                              minLength: 1
+                                              pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                              type: string
+                                            value:
+                                              description: Its value.
+                                              maxLength: 1024
+                                              pattern: ^[ -~]*$
+                                              type: string
+                                          required:
+                                          - name
+                                          - value
+                                          type: object
+                                        maxItems: 8
+                                        type: array
+                                        x-kubernetes-list-map-keys:
+                                        - name
+                                        x-kubernetes-list-type: map
                                       path:
                                         description: Path with an optional query.
                                         maxLength: 256
@@ -6987,6 +7386,30 @@ spec:
                                   httpGet:
                                     description: Succeeds with a status from 200 to 399.
                                     properties:
+                                      httpHeaders:
+                                        description: "Headers, such as `Host`. Default: none."
+                                        items:
+                                          properties:
+                                            name:
+                                              description: Name of the header.
+                                              maxLength: 64
+                                              minLength: 1
+                                              pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                              type: string
+                                            value:
+                                              description: Its value.
+                                              maxLength: 1024
+                                              pattern: ^[ -~]*$
+                                              type: string
+                                          required:
+                                          - name
+                                          - value
+                                          type: object
+                                        maxItems: 8
+                                        type: array
+                                        x-kubernetes-list-map-keys:
+                                        - name
+                                        x-kubernetes-list-type: map
                                       path:
                                         description: Path with an optional query.
                                         maxLength: 256
@@ -7063,6 +7486,30 @@ spec:
                                   httpGet:
                                     description: Succeeds with a status from 200 to 399.
                                     properties:
+                                      httpHeaders:
+                                        description: "Headers, such as `Host`. Default: none."
+                                        items:
+                                          properties:
+                                            name:
+                                              description: Name of the header.
+                                              maxLength: 64
+                                              minLength: 1
+                                              pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                              type: string
+                                            value:
+                                              description: Its value.
+                                              maxLength: 1024
+                                              pattern: ^[ -~]*$
+                                              type: string
+                                          required:
+                                          - name
+                                          - value
+                                          type: object
+                                        maxItems: 8
+                                        type: array
+                                        x-kubernetes-list-map-keys:
+                                        - name
+                                        x-kubernetes-list-type: map
                                       path:
                                         description: Path with an optional query.
                                         maxLength: 256
@@ -7155,6 +7602,20 @@ spec:
                               rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                             - message: "`requests.memory` must be less than or equal to `limits.memory`"
                               rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                          runAsGroup:
+                            description: "Numeric group of this container. Default: that of its user."
+                            format: int64
+                            maximum: 2147483647.0
+                            minimum: 0.0
+                            type: integer
+                          runAsUser:
+                            description: |-
+                              Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                              the image, or 1000 if the image names its user.
+                            format: int64
+                            maximum: 2147483647.0
+                            minimum: 0.0
+                            type: integer
                         required:
                         - image
                         - name
@@ -7164,6 +7625,19 @@ spec:
                       x-kubernetes-list-map-keys:
                       - name
                       x-kubernetes-list-type: map
+                    singleInstance:
+                      description: |-
+                        Whether a pod starts only after the last one has ended, also in a release and after an eviction. It is
+                        for schedulers, and allows one replica. Default: false.
+                      type: boolean
+                    stopTimeout:
+                      description: "Time from the stop signal until the container is killed, in which it finishes its work. Default: 30s."
+                      maxLength: 32
+                      pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be at least 1s and at most 24h
+                        rule: duration(self) >= duration('1s') && duration(self) <= duration('24h')
                     tolerations:
                       description: "Tolerated taints. Default: none."
                       items:
@@ -7380,7 +7854,6 @@ spec:
                   required:
                   - image
                   - name
-                  - port
                   type: object
                   x-kubernetes-validations:
                   - message: "`replicas` must not be set with `scale`"
@@ -7389,6 +7862,8 @@ spec:
                     rule: "!has(self.scale) || (has(self.resources) ? (has(self.resources.requests) && has(self.resources.requests.cpu)) || (has(self.resources.limits) && has(self.resources.limits.cpu)) : false)"
                   - message: "`routes` must not be set with `protocol: TCP`"
                     rule: "!has(self.protocol) || self.protocol != 'TCP' || !has(self.routes) || self.routes.size() == 0"
+                  - message: "`port` must be set with `routes`"
+                    rule: has(self.port) || !has(self.routes) || self.routes.size() == 0
                 maxItems: 24
                 type: array
                 x-kubernetes-list-map-keys:
@@ -7710,6 +8185,7 @@ spec:
                         Containers that must succeed one after another before the main container starts. They have
                         the variables and files of `uses`. Default: none.
                       items:
+                        description: User and group of one container.
                         properties:
                           args:
                             description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -7903,6 +8379,20 @@ spec:
                               rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                             - message: "`requests.memory` must be less than or equal to `limits.memory`"
                               rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                          runAsGroup:
+                            description: "Numeric group of this container. Default: that of its user."
+                            format: int64
+                            maximum: 2147483647.0
+                            minimum: 0.0
+                            type: integer
+                          runAsUser:
+                            description: |-
+                              Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                              the image, or 1000 if the image names its user.
+                            format: int64
+                            maximum: 2147483647.0
+                            minimum: 0.0
+                            type: integer
                         required:
                         - image
                         - name
@@ -8010,6 +8500,30 @@ spec:
                             httpGet:
                               description: Succeeds with a status from 200 to 399.
                               properties:
+                                httpHeaders:
+                                  description: "Headers, such as `Host`. Default: none."
+                                  items:
+                                    properties:
+                                      name:
+                                        description: Name of the header.
+                                        maxLength: 64
+                                        minLength: 1
+                                        pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                        type: string
+                                      value:
+                                        description: Its value.
+                                        maxLength: 1024
+                                        pattern: ^[ -~]*$
+                                        type: string
+                                    required:
+                                    - name
+                                    - value
+                                    type: object
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
                                 path:
                                   description: Path with an optional query.
                                   maxLength: 256
@@ -8086,6 +8600,30 @@ spec:
                             httpGet:
                               description: Succeeds with a status from 200 to 399.
                               properties:
+                                httpHeaders:
+                                  description: "Headers, such as `Host`. Default: none."
+                                  items:
+                                    properties:
+                                      name:
+                                        description: Name of the header.
+                                        maxLength: 64
+                                        minLength: 1
+                                        pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                        type: string
+                                      value:
+                                        description: Its value.
+                                        maxLength: 1024
+                                        pattern: ^[ -~]*$
+                                        type: string
+                                    required:
+                                    - name
+                                    - value
+                                    type: object
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
                                 path:
                                   description: Path with an optional query.
                                   maxLength: 256
@@ -8162,6 +8700,30 @@ spec:
                             httpGet:
                               description: Succeeds with a status from 200 to 399.
                               properties:
+                                httpHeaders:
+                                  description: "Headers, such as `Host`. Default: none."
+                                  items:
+                                    properties:
+                                      name:
+                                        description: Name of the header.
+                                        maxLength: 64
+                                        minLength: 1
+                                        pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                        type: string
+                                      value:
+                                        description: Its value.
+                                        maxLength: 1024
+                                        pattern: ^[ -~]*$
+                                        type: string
+                                    required:
+                                    - name
+                                    - value
+                                    type: object
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
                                 path:
                                   description: Path with an optional query.
                                   maxLength: 256
@@ -8318,13 +8880,19 @@ spec:
                         rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                       - message: "`requests.memory` must be less than or equal to `limits.memory`"
                         rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
-                    runAsUser:
-                      description: |-
-                        Numeric user of the main container. Default: the user of the image, or 1000 if the image has
-                        the name of a user instead of a number.
+                    runAsGroup:
+                      description: "Numeric group of this container. Default: that of its user."
                       format: int64
                       maximum: 2147483647.0
-                      minimum: 1.0
+                      minimum: 0.0
+                      type: integer
+                    runAsUser:
+                      description: |-
+                        Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                        the image, or 1000 if the image names its user.
+                      format: int64
+                      maximum: 2147483647.0
+                      minimum: 0.0
                       type: integer
                     scale:
                       description: |-
@@ -8378,6 +8946,7 @@ spec:
                         Containers that run beside the main container. They start before the init containers, and
                         have the variables and files of `uses`. Default: none.
                       items:
+                        description: User and group of one container.
                         properties:
                           args:
                             description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -8561,6 +9130,30 @@ spec:
                                   httpGet:
                                     description: Succeeds with a status from 200 to 399.
                                     properties:
+                                      httpHeaders:
+                                        description: "Headers, such as `Host`. Default: none."
+                                        items:
+                                          properties:
+                                            name:
+                                              description: Name of the header.
+                                              maxLength: 64
+                                              minLength: 1
+                                              pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                              type: string
+                                            value:
+                                              description: Its value.
+                                              maxLength: 1024
+                                              pattern: ^[ -~]*$
+                                              type: string
+                                          required:
+                                          - name
+                                          - value
+                                          type: object
+                                        maxItems: 8
+                                        type: array
+                                        x-kubernetes-list-map-keys:
+                                        - name
+                                        x-kubernetes-list-type: map
                                       path:
                                         description: Path with an optional query.
                                         maxLength: 256
@@ -8637,6 +9230,30 @@ spec:
                                   httpGet:
                                     description: Succeeds with a status from 200 to 399.
                                     properties:
+                                      httpHeaders:
+                                        description: "Headers, such as `Host`. Default: none."
+                                        items:
+                                          properties:
+                                            name:
+                                              description: Name of the header.
+                                              maxLength: 64
+                                              minLength: 1
+                                              pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                              type: string
+                                            value:
+                                              description: Its value.
+                                              maxLength: 1024
+                                              pattern: ^[ -~]*$
+                                              type: string
+                                          required:
+                                          - name
+                                          - value
+                                          type: object
+                                        maxItems: 8
+                                        type: array
+                                        x-kubernetes-list-map-keys:
+                                        - name
+                                        x-kubernetes-list-type: map
                                       path:
                                         description: Path with an optional query.
                                         maxLength: 256
@@ -8713,6 +9330,30 @@ spec:
                                   httpGet:
                                     description: Succeeds with a status from 200 to 399.
                                     properties:
+                                      httpHeaders:
+                                        description: "Headers, such as `Host`. Default: none."
+                                        items:
+                                          properties:
+                                            name:
+                                              description: Name of the header.
+                                              maxLength: 64
+                                              minLength: 1
+                                              pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                              type: string
+                                            value:
+                                              description: Its value.
+                                              maxLength: 1024
+                                              pattern: ^[ -~]*$
+                                              type: string
+                                          required:
+                                          - name
+                                          - value
+                                          type: object
+                                        maxItems: 8
+                                        type: array
+                                        x-kubernetes-list-map-keys:
+                                        - name
+                                        x-kubernetes-list-type: map
                                       path:
                                         description: Path with an optional query.
                                         maxLength: 256
@@ -8805,6 +9446,20 @@ spec:
                               rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                             - message: "`requests.memory` must be less than or equal to `limits.memory`"
                               rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                          runAsGroup:
+                            description: "Numeric group of this container. Default: that of its user."
+                            format: int64
+                            maximum: 2147483647.0
+                            minimum: 0.0
+                            type: integer
+                          runAsUser:
+                            description: |-
+                              Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                              the image, or 1000 if the image names its user.
+                            format: int64
+                            maximum: 2147483647.0
+                            minimum: 0.0
+                            type: integer
                         required:
                         - image
                         - name
@@ -9770,6 +10425,24 @@ spec:
                   - kind
                   - name
                   - neededBy
+                  type: object
+                type: array
+              secrets:
+                description: >-
+                  Generated secrets that have had a value. If the Secret of one is missing, it
+                  counts as lost.
+                items:
+                  description: Entry of `secrets` that has had a value.
+                  properties:
+                    name:
+                      description: Name in `secrets`.
+                      type: string
+                    uid:
+                      description: UID of the Secret, or of the application if only its volumes were found.
+                      type: string
+                  required:
+                  - name
+                  - uid
                   type: object
                 type: array
               summary:

@@ -1267,6 +1267,7 @@ spec:
                   Containers that must succeed one after another before the main container starts. They have
                   the variables and files of `uses`. Default: none.
                 items:
+                  description: User and group of one container.
                   properties:
                     args:
                       description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -1460,6 +1461,20 @@ spec:
                         rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                       - message: "`requests.memory` must be less than or equal to `limits.memory`"
                         rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                    runAsGroup:
+                      description: "Numeric group of this container. Default: that of its user."
+                      format: int64
+                      maximum: 2147483647.0
+                      minimum: 0.0
+                      type: integer
+                    runAsUser:
+                      description: |-
+                        Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                        the image, or 1000 if the image names its user.
+                      format: int64
+                      maximum: 2147483647.0
+                      minimum: 0.0
+                      type: integer
                   required:
                   - image
                   - name
@@ -1524,9 +1539,9 @@ spec:
                     !key.matches('^orlop[.]dev/|^app[.]kubernetes[.]io/(name|part-of|managed-by)$') &&
                     key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
               port:
-                description: >-
-                  Port of the container for requests. Required with `image`, and not allowed with
-                  `api`.
+                description: |-
+                  Port of the container for requests. Without it, the program fetches its own work, and a new revision
+                  starts only after its promotion. Default: none.
                 format: int32
                 maximum: 65535.0
                 minimum: 1.0
@@ -1591,6 +1606,30 @@ spec:
                       httpGet:
                         description: Succeeds with a status from 200 to 399.
                         properties:
+                          httpHeaders:
+                            description: "Headers, such as `Host`. Default: none."
+                            items:
+                              properties:
+                                name:
+                                  description: Name of the header.
+                                  maxLength: 64
+                                  minLength: 1
+                                  pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                  type: string
+                                value:
+                                  description: Its value.
+                                  maxLength: 1024
+                                  pattern: ^[ -~]*$
+                                  type: string
+                              required:
+                              - name
+                              - value
+                              type: object
+                            maxItems: 8
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
                           path:
                             description: Path with an optional query.
                             maxLength: 256
@@ -1641,7 +1680,7 @@ spec:
                   readiness:
                     description: |-
                       The replica gets requests only while this probe succeeds. Default: the container accepts
-                      connections on `port`.
+                      connections on `port`, or without one has run for 5s.
                     properties:
                       exec:
                         description: Succeeds with exit code 0.
@@ -1666,6 +1705,30 @@ spec:
                       httpGet:
                         description: Succeeds with a status from 200 to 399.
                         properties:
+                          httpHeaders:
+                            description: "Headers, such as `Host`. Default: none."
+                            items:
+                              properties:
+                                name:
+                                  description: Name of the header.
+                                  maxLength: 64
+                                  minLength: 1
+                                  pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                  type: string
+                                value:
+                                  description: Its value.
+                                  maxLength: 1024
+                                  pattern: ^[ -~]*$
+                                  type: string
+                              required:
+                              - name
+                              - value
+                              type: object
+                            maxItems: 8
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
                           path:
                             description: Path with an optional query.
                             maxLength: 256
@@ -1741,6 +1804,30 @@ spec:
                       httpGet:
                         description: Succeeds with a status from 200 to 399.
                         properties:
+                          httpHeaders:
+                            description: "Headers, such as `Host`. Default: none."
+                            items:
+                              properties:
+                                name:
+                                  description: Name of the header.
+                                  maxLength: 64
+                                  minLength: 1
+                                  pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                  type: string
+                                value:
+                                  description: Its value.
+                                  maxLength: 1024
+                                  pattern: ^[ -~]*$
+                                  type: string
+                              required:
+                              - name
+                              - value
+                              type: object
+                            maxItems: 8
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
                           path:
                             description: Path with an optional query.
                             maxLength: 256
@@ -1833,6 +1920,30 @@ spec:
                               maxLength: 256
                               minLength: 1
                               type: string
+                            httpHeaders:
+                              description: "Headers of the request, such as `Host`. Default: none."
+                              items:
+                                properties:
+                                  name:
+                                    description: Name of the header.
+                                    maxLength: 64
+                                    minLength: 1
+                                    pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                    type: string
+                                  value:
+                                    description: Its value.
+                                    maxLength: 1024
+                                    pattern: ^[ -~]*$
+                                    type: string
+                                required:
+                                - name
+                                - value
+                                type: object
+                              maxItems: 8
+                              type: array
+                              x-kubernetes-list-map-keys:
+                              - name
+                              x-kubernetes-list-type: map
                             path:
                               description: Absolute path of the request, with an optional query.
                               maxLength: 256
@@ -1891,6 +2002,20 @@ spec:
                               minLength: 1
                               pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
                               type: string
+                            runAsGroup:
+                              description: "Numeric group of this container. Default: that of its user."
+                              format: int64
+                              maximum: 2147483647.0
+                              minimum: 0.0
+                              type: integer
+                            runAsUser:
+                              description: |-
+                                Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                                the image, or 1000 if the image names its user.
+                              format: int64
+                              maximum: 2147483647.0
+                              minimum: 0.0
+                              type: integer
                             timeout:
                               description: "Time limit for all attempts together. Then the check is stopped and has failed. Default: 5m."
                               maxLength: 32
@@ -2035,6 +2160,20 @@ spec:
                         maximum: 10.0
                         minimum: 0.0
                         type: integer
+                      runAsGroup:
+                        description: "Numeric group of this container. Default: that of its user."
+                        format: int64
+                        maximum: 2147483647.0
+                        minimum: 0.0
+                        type: integer
+                      runAsUser:
+                        description: |-
+                          Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                          the image, or 1000 if the image names its user.
+                        format: int64
+                        maximum: 2147483647.0
+                        minimum: 0.0
+                        type: integer
                       timeout:
                         description: |-
                           Time limit for all attempts together. Then the migration is stopped and has failed. Default:
@@ -2175,13 +2314,19 @@ spec:
                   rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                 - message: "`requests.memory` must be less than or equal to `limits.memory`"
                   rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
-              runAsUser:
-                description: |-
-                  Numeric user of the main container. Default: the user of the image, or 1000 if the image has
-                  the name of a user instead of a number.
+              runAsGroup:
+                description: "Numeric group of this container. Default: that of its user."
                 format: int64
                 maximum: 2147483647.0
-                minimum: 1.0
+                minimum: 0.0
+                type: integer
+              runAsUser:
+                description: |-
+                  Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                  the image, or 1000 if the image names its user.
+                format: int64
+                maximum: 2147483647.0
+                minimum: 0.0
                 type: integer
               scale:
                 description: |-
@@ -2225,6 +2370,7 @@ spec:
                   Containers that run beside the main container. They start before the init containers, and
                   have the variables and files of `uses`. Default: none.
                 items:
+                  description: User and group of one container.
                   properties:
                     args:
                       description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -2408,6 +2554,30 @@ spec:
                             httpGet:
                               description: Succeeds with a status from 200 to 399.
                               properties:
+                                httpHeaders:
+                                  description: "Headers, such as `Host`. Default: none."
+                                  items:
+                                    properties:
+                                      name:
+                                        description: Name of the header.
+                                        maxLength: 64
+                                        minLength: 1
+                                        pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                        type: string
+                                      value:
+                                        description: Its value.
+                                        maxLength: 1024
+                                        pattern: ^[ -~]*$
+                                        type: string
+                                    required:
+                                    - name
+                                    - value
+                                    type: object
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
                                 path:
                                   description: Path with an optional query.
                                   maxLength: 256
@@ -2484,6 +2654,30 @@ spec:
                             httpGet:
                               description: Succeeds with a status from 200 to 399.
                               properties:
+                                httpHeaders:
+                                  description: "Headers, such as `Host`. Default: none."
+                                  items:
+                                    properties:
+                                      name:
+                                        description: Name of the header.
+                                        maxLength: 64
+                                        minLength: 1
+                                        pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                        type: string
+                                      value:
+                                        description: Its value.
+                                        maxLength: 1024
+                                        pattern: ^[ -~]*$
+                                        type: string
+                                    required:
+                                    - name
+                                    - value
+                                    type: object
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
                                 path:
                                   description: Path with an optional query.
                                   maxLength: 256
@@ -2560,6 +2754,30 @@ spec:
                             httpGet:
                               description: Succeeds with a status from 200 to 399.
                               properties:
+                                httpHeaders:
+                                  description: "Headers, such as `Host`. Default: none."
+                                  items:
+                                    properties:
+                                      name:
+                                        description: Name of the header.
+                                        maxLength: 64
+                                        minLength: 1
+                                        pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                        type: string
+                                      value:
+                                        description: Its value.
+                                        maxLength: 1024
+                                        pattern: ^[ -~]*$
+                                        type: string
+                                    required:
+                                    - name
+                                    - value
+                                    type: object
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
                                 path:
                                   description: Path with an optional query.
                                   maxLength: 256
@@ -2652,6 +2870,20 @@ spec:
                         rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                       - message: "`requests.memory` must be less than or equal to `limits.memory`"
                         rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                    runAsGroup:
+                      description: "Numeric group of this container. Default: that of its user."
+                      format: int64
+                      maximum: 2147483647.0
+                      minimum: 0.0
+                      type: integer
+                    runAsUser:
+                      description: |-
+                        Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                        the image, or 1000 if the image names its user.
+                      format: int64
+                      maximum: 2147483647.0
+                      minimum: 0.0
+                      type: integer
                   required:
                   - image
                   - name
@@ -2661,6 +2893,19 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              singleInstance:
+                description: |-
+                  Whether a pod starts only after the last one has ended, also in a release and after an eviction. It is
+                  for schedulers, and allows one replica. Default: false.
+                type: boolean
+              stopTimeout:
+                description: "Time from the stop signal until the container is killed, in which it finishes its work. Default: 30s."
+                maxLength: 32
+                pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                type: string
+                x-kubernetes-validations:
+                - message: must be at least 1s and at most 24h
+                  rule: duration(self) >= duration('1s') && duration(self) <= duration('24h')
               tolerations:
                 description: "Tolerated taints. Default: none."
                 items:
@@ -2968,8 +3213,8 @@ spec:
               rule: "!has(self.api) || !has(self.release) || ((!has(self.release.migrate) || has(self.release.migrate.image)) && (!has(self.release.checks) || self.release.checks.all(c, !has(c.job) || has(c.job.image))))"
             - message: exactly one of `image`, `api` must be set
               rule: "has(self.image) ? !has(self.api) : has(self.api)"
-            - message: "`port` must be set with `image`, and only with it"
-              rule: has(self.image) == has(self.port)
+            - message: "`port`, `runAsGroup`, `stopTimeout` and `singleInstance` must not be set with `api`"
+              rule: "!has(self.api) || !(has(self.port) || has(self.runAsGroup) || has(self.stopTimeout) || has(self.singleInstance))"
             - message: "`command`, `args`, `probes` and `uses` must not be set with `api`"
               rule: "!has(self.api) || !(has(self.command) || has(self.args) || has(self.probes) || has(self.uses))"
             - message: "`protocol`, `ports`, `runAsUser`, `volumes`, `initContainers` and `sidecars` must not be set with `api`"
@@ -3272,7 +3517,7 @@ spec:
                 - drain
                 type: object
               endpoint:
-                description: Address inside the cluster.
+                description: Address inside the cluster. Absent without a port.
                 type: string
               flows:
                 description: >-

@@ -194,8 +194,8 @@ spec:
                     type: integer
                   replicas:
                     description: |-
-                      `replicas` of services and APIs, except those with `scale` or with a volume for one writer.
-                      Default: none.
+                      `replicas` of services and APIs, except those with `scale`, `singleInstance` or a volume for one
+                      writer. Default: none.
                     format: int32
                     maximum: 1000.0
                     minimum: 1.0
@@ -294,8 +294,8 @@ spec:
                     type: integer
                   minReplicas:
                     description: |-
-                      Lowest `replicas` or `scale.min` of a service or an API, unless it has a volume for one
-                      writer. Default: none.
+                      Lowest `replicas` or `scale.min` of a service or an API, unless it has `singleInstance` or a
+                      volume for one writer. Default: none.
                     format: int32
                     maximum: 1000.0
                     minimum: 1.0

@@ -194,8 +194,8 @@ spec:
                     type: integer
                   replicas:
                     description: |-
-                      `replicas` of services and APIs, except those with `scale` or with a volume for one writer.
-                      Default: none.
+                      `replicas` of services and APIs, except those with `scale`, `singleInstance` or a volume for one
+                      writer. Default: none.
                     format: int32
                     maximum: 1000.0
                     minimum: 1.0
@@ -274,7 +274,7 @@ spec:
               podSecurity:
                 description: |-
                   Level of the Pod Security Standards that new pods must meet. All pods of Orlop meet
-                  `Restricted`. Default: Restricted.
+                  `Restricted`, unless they have `runAsUser: 0`. Default: Restricted.
                 enum:
                 - Restricted
                 - Baseline
@@ -318,8 +318,8 @@ spec:
                     type: integer
                   minReplicas:
                     description: |-
-                      Lowest `replicas` or `scale.min` of a service or an API, unless it has a volume for one
-                      writer. Default: none.
+                      Lowest `replicas` or `scale.min` of a service or an API, unless it has `singleInstance` or a
+                      volume for one writer. Default: none.
                     format: int32
                     maximum: 1000.0
                     minimum: 1.0

@@ -356,6 +356,7 @@ spec:
                   Containers that must succeed one after another before the main container starts. They have
                   the variables and files of `uses`. Default: none.
                 items:
+                  description: User and group of one container.
                   properties:
                     args:
                       description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -549,6 +550,20 @@ spec:
                         rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                       - message: "`requests.memory` must be less than or equal to `limits.memory`"
                         rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                    runAsGroup:
+                      description: "Numeric group of this container. Default: that of its user."
+                      format: int64
+                      maximum: 2147483647.0
+                      minimum: 0.0
+                      type: integer
+                    runAsUser:
+                      description: |-
+                        Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                        the image, or 1000 if the image names its user.
+                      format: int64
+                      maximum: 2147483647.0
+                      minimum: 0.0
+                      type: integer
                   required:
                   - image
                   - name
@@ -645,6 +660,30 @@ spec:
                       httpGet:
                         description: Succeeds with a status from 200 to 399.
                         properties:
+                          httpHeaders:
+                            description: "Headers, such as `Host`. Default: none."
+                            items:
+                              properties:
+                                name:
+                                  description: Name of the header.
+                                  maxLength: 64
+                                  minLength: 1
+                                  pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                  type: string
+                                value:
+                                  description: Its value.
+                                  maxLength: 1024
+                                  pattern: ^[ -~]*$
+                                  type: string
+                              required:
+                              - name
+                              - value
+                              type: object
+                            maxItems: 8
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
                           path:
                             description: Path with an optional query.
                             maxLength: 256
@@ -721,6 +760,30 @@ spec:
                       httpGet:
                         description: Succeeds with a status from 200 to 399.
                         properties:
+                          httpHeaders:
+                            description: "Headers, such as `Host`. Default: none."
+                            items:
+                              properties:
+                                name:
+                                  description: Name of the header.
+                                  maxLength: 64
+                                  minLength: 1
+                                  pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                  type: string
+                                value:
+                                  description: Its value.
+                                  maxLength: 1024
+                                  pattern: ^[ -~]*$
+                                  type: string
+                              required:
+                              - name
+                              - value
+                              type: object
+                            maxItems: 8
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
                           path:
                             description: Path with an optional query.
                             maxLength: 256
@@ -797,6 +860,30 @@ spec:
                       httpGet:
                         description: Succeeds with a status from 200 to 399.
                         properties:
+                          httpHeaders:
+                            description: "Headers, such as `Host`. Default: none."
+                            items:
+                              properties:
+                                name:
+                                  description: Name of the header.
+                                  maxLength: 64
+                                  minLength: 1
+                                  pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                  type: string
+                                value:
+                                  description: Its value.
+                                  maxLength: 1024
+                                  pattern: ^[ -~]*$
+                                  type: string
+                              required:
+                              - name
+                              - value
+                              type: object
+                            maxItems: 8
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
                           path:
                             description: Path with an optional query.
                             maxLength: 256
@@ -953,13 +1040,19 @@ spec:
                   rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                 - message: "`requests.memory` must be less than or equal to `limits.memory`"
                   rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
-              runAsUser:
-                description: |-
-                  Numeric user of the main container. Default: the user of the image, or 1000 if the image has
-                  the name of a user instead of a number.
+              runAsGroup:
+                description: "Numeric group of this container. Default: that of its user."
                 format: int64
                 maximum: 2147483647.0
-                minimum: 1.0
+                minimum: 0.0
+                type: integer
+              runAsUser:
+                description: |-
+                  Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                  the image, or 1000 if the image names its user.
+                format: int64
+                maximum: 2147483647.0
+                minimum: 0.0
                 type: integer
               scale:
                 description: |-
@@ -1013,6 +1106,7 @@ spec:
                   Containers that run beside the main container. They start before the init containers, and
                   have the variables and files of `uses`. Default: none.
                 items:
+                  description: User and group of one container.
                   properties:
                     args:
                       description: "Arguments of the command. Default: those of the image, or none if `command` is set."
@@ -1196,6 +1290,30 @@ spec:
                             httpGet:
                               description: Succeeds with a status from 200 to 399.
                               properties:
+                                httpHeaders:
+                                  description: "Headers, such as `Host`. Default: none."
+                                  items:
+                                    properties:
+                                      name:
+                                        description: Name of the header.
+                                        maxLength: 64
+                                        minLength: 1
+                                        pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                        type: string
+                                      value:
+                                        description: Its value.
+                                        maxLength: 1024
+                                        pattern: ^[ -~]*$
+                                        type: string
+                                    required:
+                                    - name
+                                    - value
+                                    type: object
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
                                 path:
                                   description: Path with an optional query.
                                   maxLength: 256
@@ -1272,6 +1390,30 @@ spec:
                             httpGet:
                               description: Succeeds with a status from 200 to 399.
                               properties:
+                                httpHeaders:
+                                  description: "Headers, such as `Host`. Default: none."
+                                  items:
+                                    properties:
+                                      name:
+                                        description: Name of the header.
+                                        maxLength: 64
+                                        minLength: 1
+                                        pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                        type: string
+                                      value:
+                                        description: Its value.
+                                        maxLength: 1024
+                                        pattern: ^[ -~]*$
+                                        type: string
+                                    required:
+                                    - name
+                                    - value
+                                    type: object
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
                                 path:
                                   description: Path with an optional query.
                                   maxLength: 256
@@ -1348,6 +1490,30 @@ spec:
                             httpGet:
                               description: Succeeds with a status from 200 to 399.
                               properties:
+                                httpHeaders:
+                                  description: "Headers, such as `Host`. Default: none."
+                                  items:
+                                    properties:
+                                      name:
+                                        description: Name of the header.
+                                        maxLength: 64
+                                        minLength: 1
+                                        pattern: ^[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*$
+                                        type: string
+                                      value:
+                                        description: Its value.
+                                        maxLength: 1024
+                                        pattern: ^[ -~]*$
+                                        type: string
+                                    required:
+                                    - name
+                                    - value
+                                    type: object
+                                  maxItems: 8
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
                                 path:
                                   description: Path with an optional query.
                                   maxLength: 256
@@ -1440,6 +1606,20 @@ spec:
                         rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
                       - message: "`requests.memory` must be less than or equal to `limits.memory`"
                         rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                    runAsGroup:
+                      description: "Numeric group of this container. Default: that of its user."
+                      format: int64
+                      maximum: 2147483647.0
+                      minimum: 0.0
+                      type: integer
+                    runAsUser:
+                      description: |-
+                        Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+                        the image, or 1000 if the image names its user.
+                      format: int64
+                      maximum: 2147483647.0
+                      minimum: 0.0
+                      type: integer
                   required:
                   - image
                   - name

@@ -10,8 +10,8 @@ use crate::{database_tier::Store, rules};
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Defaults {
-    /// `replicas` of services and APIs, except those with `scale` or with a volume for one writer.
-    /// Default: none.
+    /// `replicas` of services and APIs, except those with `scale`, `singleInstance` or a volume for one
+    /// writer. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1000))]
     pub replicas: Option<i32>,
@@ -53,8 +53,8 @@ pub struct Defaults {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Rules {
-    /// Lowest `replicas` or `scale.min` of a service or an API, unless it has a volume for one
-    /// writer. Default: none.
+    /// Lowest `replicas` or `scale.min` of a service or an API, unless it has `singleInstance` or a
+    /// volume for one writer. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1000))]
     pub min_replicas: Option<i32>,

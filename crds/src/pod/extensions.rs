@@ -11,11 +11,8 @@ use crate::rules;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PodExtensions {
-    /// Numeric user of the main container. Default: the user of the image, or 1000 if the image has
-    /// the name of a user instead of a number.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1, max = 2_147_483_647))]
-    pub run_as_user: Option<i64>,
+    #[serde(flatten)]
+    pub run_as: RunAs,
 
     /// Files from ConfigMaps and Secrets, scratch space and persistent volumes. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -45,6 +42,25 @@ pub struct PodExtensions {
     pub sidecars: Vec<FurtherContainer>,
 }
 
+/// User and group of one container.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RunAs {
+    /// Numeric user of this container. 0 is root, and needs the Pod Security level `baseline`. Default: that of
+    /// the image, or 1000 if the image names its user.
+    #[serde(rename = "runAsUser", default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0, max = 2_147_483_647))]
+    pub user: Option<i64>,
+
+    /// Numeric group of this container. Default: that of its user.
+    #[serde(
+        rename = "runAsGroup",
+        default,
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schemars(range(min = 0, max = 2_147_483_647))]
+    pub group: Option<i64>,
+}
+
 /// Sidecar or init container. It has the variables and files of `uses`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -67,6 +83,9 @@ pub struct FurtherContainer {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 256), inner(length(max = 4096)))]
     pub args: Vec<String>,
+
+    #[serde(flatten)]
+    pub run_as: RunAs,
 
     /// Environment variables. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

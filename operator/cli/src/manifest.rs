@@ -323,13 +323,13 @@ apiVersion: orlop.dev/v1alpha1
 kind: AppService
 metadata: {name: api}
 spec:
-  image: api
+  port: 80
 ";
         assert_eq!(
             mistakes(text),
             [
                 "app.yaml:8: spec.services[0].port: must be at least 1 and at most 65535, but is 70000",
-                "app.yaml:13: spec: `port` must be set with `image`, and only with it",
+                "app.yaml:13: spec: exactly one of `image`, `api` must be set",
             ]
         );
     }

@@ -1,14 +1,11 @@
 //! Requests with JSON and credentials to data services and checks, with failures as a status reports
 //! them.
 
-use std::io;
+use std::{collections::BTreeMap, io};
 
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use bytes::Bytes;
-use http::{
-    Method, Request, StatusCode,
-    header::{AUTHORIZATION, CONTENT_TYPE, HOST},
-};
+use http::{Method, Request, StatusCode};
 use orlop_http::{Body, tls::Authorities};
 use orlop_plan::ReadFailure;
 use serde_json::Value;
@@ -30,8 +27,8 @@ pub(crate) struct Answer {
 #[derive(Debug)]
 pub(crate) struct Connection {
     transport: orlop_http::Connection,
-    host: String,
-    authorization: Option<String>,
+    /// By their names in lowercase.
+    headers: BTreeMap<String, String>,
 }
 
 impl Connection {
@@ -70,23 +67,31 @@ impl Connection {
         let transport = orlop_http::Connection::over(stream).await;
         let encoded = credentials
             .map(|(user, password)| BASE64_STANDARD.encode(format!("{user}:{password}")));
+        let headers = [
+            ("host", host.to_owned()),
+            ("content-type", "application/json".to_owned()),
+        ];
+        let headers = headers
+            .into_iter()
+            .chain(encoded.map(|encoded| ("authorization", format!("Basic {encoded}"))));
         Ok(Self {
             transport: transport.map_err(|error| unreachable(&error))?,
-            host: host.to_owned(),
-            authorization: encoded.map(|encoded| format!("Basic {encoded}")),
+            headers: headers
+                .map(|(name, value)| (name.to_owned(), value))
+                .collect(),
         })
     }
 
-    /// Sets the `Host` header of the requests.
-    pub(crate) fn named(mut self, host: &str) -> Self {
-        host.clone_into(&mut self.host);
+    /// Sends this header with the requests, instead of an earlier one of the same name.
+    pub(crate) fn with_header(mut self, name: &str, value: &str) -> Self {
+        self.headers
+            .insert(name.to_ascii_lowercase(), value.to_owned());
         self
     }
 
     /// Sends this bearer token with the requests (RFC 6750).
-    pub(crate) fn with_token(mut self, token: &str) -> Self {
-        self.authorization = Some(format!("Bearer {token}"));
-        self
+    pub(crate) fn with_token(self, token: &str) -> Self {
+        self.with_header("authorization", &format!("Bearer {token}"))
     }
 
     /// Sends a request and reads the whole answer.
@@ -119,13 +124,9 @@ impl Connection {
         path: &str,
         body: Option<&Value>,
     ) -> Result<(StatusCode, Body), ReadFailure> {
-        let mut request = Request::builder()
-            .method(method)
-            .uri(path)
-            .header(HOST, &self.host)
-            .header(CONTENT_TYPE, "application/json");
-        if let Some(authorization) = &self.authorization {
-            request = request.header(AUTHORIZATION, authorization);
+        let mut request = Request::builder().method(method).uri(path);
+        for (name, value) in &self.headers {
+            request = request.header(name, value);
         }
         let body = body.map(Value::to_string).unwrap_or_default();
         let request = request

@@ -3,6 +3,7 @@
 //! Messages contain no pod names, counters, addresses or times. A lasting cause must have the same
 //! text in every pass, or the status would be written again and again.
 
+mod lost_machine;
 mod placement;
 mod probes;
 
@@ -15,6 +16,7 @@ use k8s_openapi::api::{
 };
 use orlop_crds::{Fix, Reason, RootCause};
 
+pub(crate) use self::lost_machine::on_lost_machine;
 use self::{
     placement::{unmounted, unschedulable},
     probes::{probe_failure, sidecar_probe},
@@ -23,6 +25,7 @@ use crate::{
     Observed,
     engine::remedy,
     kube::{
+        labels::POD_SECURITY,
         pod_status::{self, deployment_condition, is_ready, last_termination, started_at, waiting},
         termination_message::last_line,
         text::shorten,
@@ -136,6 +139,9 @@ fn not_created(text: &str) -> Cause {
         .iter()
         .find_map(|before| text.split_once(before))
         .map_or(text, |(_, detail)| detail);
+    if detail.starts_with("violates PodSecurity") && detail.contains("runAsUser=0") {
+        return root_is_forbidden();
+    }
     let reason = if text.contains("exceeded quota") || text.contains("failed quota") {
         Reason::QuotaExceeded
     } else if detail.starts_with("pvc ") && detail.ends_with(" is being deleted") {
@@ -155,6 +161,16 @@ fn not_created(text: &str) -> Cause {
         message: format!("pods cannot be created: {}", quoted(detail)),
         fix: quota::fix(detail).or_else(|| detail.contains("no PriorityClass").then(of_class)),
     }
+}
+
+/// The answer of the API server lists fields of the pod, most of which the user has not written.
+fn root_is_forbidden() -> Cause {
+    let message = "pods cannot be created: the namespace has the Pod Security level 'restricted', which forbids `runAsUser: 0`";
+    let fix = format!(
+        "choose another user; or have an administrator set `podSecurity: Baseline` in the Environment, or without \
+         one the label `{POD_SECURITY}=baseline` on the namespace"
+    );
+    Cause::new(Reason::PodsForbidden, message.to_owned()).with_fix(Fix::outside(fix))
 }
 
 fn diagnose_pod(
@@ -199,13 +215,15 @@ fn diagnose_waiting(status: &ContainerStatus) -> Option<Cause> {
         {
             None
         }
-        "CreateContainerConfigError" if message.contains("runAsNonRoot") => cause(
-            Reason::PodsForbidden,
-            format!(
-                "image '{}' runs as root; it needs a numeric user other than 0",
-                status.image
-            ),
-        ),
+        "CreateContainerConfigError" if message.contains("runAsNonRoot") => {
+            let cause = Cause::new(
+                Reason::PodsForbidden,
+                format!("image '{}' runs as root", status.image),
+            );
+            let fix =
+                "set `runAsUser` to a user with which the image works, or to 0 if it needs root";
+            Some(cause.with_fix(Fix::change("runAsUser", fix).with_value(&status.image)))
+        }
         "CreateContainerConfigError" if message.contains(KUBELET_IS_BEHIND) => None,
         "CreateContainerConfigError" => {
             // The kubelet says `secret "tokens" not found`, or `couldn't find key web in Secret shop/tokens`.

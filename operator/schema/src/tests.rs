@@ -28,12 +28,12 @@ fn a_message_names_the_field_the_allowed_and_the_found_value() {
             "spec.port: must be a whole number, but is the string '80'",
         ),
         (
-            json!({"image": "web"}),
-            "spec: `port` must be set with `image`, and only with it",
+            json!({"port": 80}),
+            "spec: exactly one of `image`, `api` must be set",
         ),
         (
-            json!({"image": "web", "port": null}),
-            "spec: `port` must be set with `image`, and only with it",
+            json!({"image": null, "port": 80}),
+            "spec: exactly one of `image`, `api` must be set",
         ),
         (
             json!({"image": "web", "port": 80, "args": [null]}),

@@ -103,11 +103,11 @@ impl Id {
         } else {
             owners::names(object.metadata()).next()?
         };
-        if is_own || owner.kind != Kind::AppPlatform {
+        let is_part = !is_own && owner.kind == Kind::AppPlatform;
+        let Some(component) = label(object, labels::NAME).filter(|_| is_part) else {
             let (name, kind) = (owner.name.clone(), owner.kind.as_str());
             return Some(Self { name, kind, owner });
-        }
-        let component = label(object, labels::NAME)?;
+        };
         Some(Self {
             name: format!("{}-{component}", owner.name),
             kind: if component == "edge" { EDGE } else { JOB },

@@ -136,9 +136,11 @@ impl ReleaseTarget {
                 let phases = ReleasePhase::ALL.into_iter();
                 let phases = phases.filter(|it| migrates || *it != ReleasePhase::Migrating);
                 let mut phases: Vec<_> = phases.collect();
-                if status
-                    .effective
-                    .is_some_and(|it| it.exclusive_volume.is_some())
+                if !service.spec.has_port()
+                    || service.spec.container.single_instance
+                    || status
+                        .effective
+                        .is_some_and(|it| it.exclusive_volume.is_some())
                 {
                     // The old revision serves until the promotion, so the new one starts after it.
                     phases.sort_by_key(|it| {

@@ -5,6 +5,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use http::{Method, StatusCode, Uri};
 use jiff::Timestamp;
+use orlop_crds::pod::HttpHeader;
 use orlop_plan::{
     CheckRequest, ChecksSource, ReadFailure,
     check::{Address, CheckFailure, CheckResults, CheckTarget},
@@ -62,11 +63,12 @@ async fn check(request: &CheckRequest) -> Result<(), CheckFailure> {
         }
         CheckTarget::Http {
             address,
+            headers,
             status,
             body,
             ..
         } => {
-            let answered = timeout(deadline, http(address, *status, body.as_deref()));
+            let answered = timeout(deadline, http(address, headers, *status, body.as_deref()));
             answered.await.map_err(bad)?
         }
         CheckTarget::Prometheus {
@@ -104,10 +106,20 @@ async fn reach(at: &Address, times: u32) -> Result<(), CheckFailure> {
     Ok(())
 }
 
-async fn http(at: &Address, status: u16, text: Option<&str>) -> Result<(), CheckFailure> {
+async fn http(
+    at: &Address,
+    headers: &[HttpHeader],
+    status: u16,
+    text: Option<&str>,
+) -> Result<(), CheckFailure> {
     let bytes = if text.is_some() { BODY_BYTES } else { 0 };
-    let connection = connect(&at.ip.to_string(), at.port).await?;
-    let answer = connection.named(&at.host).peek(&at.path, bytes).await;
+    let mut connection = connect(&at.ip.to_string(), at.port)
+        .await?
+        .with_header("host", &at.host);
+    for HttpHeader { name, value } in headers {
+        connection = connection.with_header(name, value);
+    }
+    let answer = connection.peek(&at.path, bytes).await;
     let bad = |cause: String| CheckFailure::Bad(format!("GET {}{cause}", at.path));
     let answer = answer.map_err(|failure| bad(format!(": {failure}")))?;
     let found = answer.status.as_u16();
@@ -296,7 +308,7 @@ mod tests {
     #[tokio::test]
     async fn a_closed_port_and_an_unavailable_prometheus_are_no_bad_answers() {
         let gone = address(&listen().await);
-        let refused = http(&gone, 200, None).await.unwrap_err();
+        let refused = http(&gone, &[], 200, None).await.unwrap_err();
         assert!(
             matches!(refused, CheckFailure::Unreachable(_)),
             "{refused:?}"
@@ -321,15 +333,15 @@ mod tests {
     #[tokio::test]
     async fn the_status_and_the_text_of_an_answer_are_checked() {
         let at = server(UNAVAILABLE).await;
-        assert_eq!(http(&at, 503, Some("down")).await, Ok(()));
-        let other = http(&at, 200, None).await;
+        assert_eq!(http(&at, &[], 503, Some("down")).await, Ok(()));
+        let other = http(&at, &[], 200, None).await;
         assert_eq!(
             other,
             Err(CheckFailure::Bad(
                 "GET / gives status 503 instead of 200".to_owned()
             ))
         );
-        let other = http(&at, 503, Some("ready")).await;
+        let other = http(&at, &[], 503, Some("ready")).await;
         assert_eq!(
             other,
             Err(CheckFailure::Bad(
@@ -347,6 +359,7 @@ mod tests {
             interval: Duration::from_secs(1),
             target: CheckTarget::Http {
                 address: address(&silent),
+                headers: Vec::new(),
                 status: 200,
                 body: None,
                 timeout: Duration::from_millis(500),

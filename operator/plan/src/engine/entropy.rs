@@ -23,18 +23,26 @@ impl Entropy {
 
     /// A password for one purpose. The passwords of different purposes are independent.
     pub(crate) fn password(&self, purpose: &str) -> String {
-        let blocks = (0_u32..).flat_map(|block| {
+        self.letters_and_digits(purpose, PASSWORD_CHARS)
+    }
+
+    pub(crate) fn letters_and_digits(&self, purpose: &str, count: usize) -> String {
+        self.bytes(purpose)
+            .filter(|byte| *byte < UNBIASED_BYTES)
+            .map(|byte| char::from(SYMBOLS[usize::from(byte % 62)]))
+            .take(count)
+            .collect()
+    }
+
+    /// Endless bytes for one purpose.
+    pub(crate) fn bytes(&self, purpose: &str) -> impl Iterator<Item = u8> {
+        (0_u32..).flat_map(move |block| {
             Sha256::new()
                 .chain_update(self.0)
                 .chain_update(block.to_be_bytes())
                 .chain_update(purpose.as_bytes())
                 .finalize()
-        });
-        blocks
-            .filter(|byte| *byte < UNBIASED_BYTES)
-            .map(|byte| char::from(SYMBOLS[usize::from(byte % 62)]))
-            .take(PASSWORD_CHARS)
-            .collect()
+        })
     }
 }
 

@@ -71,14 +71,18 @@ pub(crate) fn of_program(section: &str, pod: &PodExtensions, setting: &str) -> O
         let own = setting.strip_prefix(&of_container(name, ""))?;
         within(
             &format!("{section}.{list}[{name}]"),
-            &["env", "image", "probes", "resources"],
+            &["env", "image", "probes", "resources", "runAsUser"],
             own,
         )
     });
     of_further.or_else(|| match setting {
         "storage" | "storageClassName" => Some(format!("{section}.volumes")),
-        _ => within(section, &["env", "image", "resources", "uses"], setting)
-            .or_else(|| of_all_pods(section, setting)),
+        _ => within(
+            section,
+            &["env", "image", "resources", "runAsUser", "uses"],
+            setting,
+        )
+        .or_else(|| of_all_pods(section, setting)),
     })
 }
 

@@ -70,6 +70,10 @@ pub const RENDERING: &str = "orlop.dev/rendering";
 /// Annotation of a claim: its node has left its cluster, and other nodes have all its data. What remains on the
 /// volume, such as the keys of a cache replica, is outdated.
 pub const EMPTIED: &str = "orlop.dev/emptied";
+/// Label of a generated Secret: its name in `secrets` of the application. Backups can select by it.
+pub const GENERATED_SECRET: &str = "orlop.dev/generated-secret";
+/// Annotation of a generated Secret: the length and the encoding of its value.
+pub const GENERATED_WITH: &str = "orlop.dev/generated-with";
 /// Annotation: resource version of the owner at the last write.
 pub const OWNER_VERSION: &str = "orlop.dev/owner-version";
 /// Annotation of an API's pods: their configuration, mounted as a file.

@@ -162,6 +162,12 @@ pub(crate) fn has_readiness_probe(template: &PodTemplateSpec) -> bool {
     main.is_some_and(|main| main.readiness_probe.is_some())
 }
 
+/// Time for which a program without a readiness probe must run before it counts as ready. A wrong
+/// configuration ends most programs sooner.
+pub(crate) fn min_ready_seconds(template: &PodTemplateSpec) -> Option<i32> {
+    (!has_readiness_probe(template)).then_some(5)
+}
+
 /// The variable `POD_IP`.
 pub(crate) fn own_address() -> EnvVar {
     from_field("POD_IP", "status.podIP")

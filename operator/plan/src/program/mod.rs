@@ -14,8 +14,8 @@ pub(crate) mod volumes;
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::{
-    Container, EnvFromSource, EnvVar, PodDNSConfig, PodDNSConfigOption, PodSpec, SecurityContext,
-    Volume, VolumeMount,
+    Container, EnvFromSource, EnvVar, PodDNSConfig, PodDNSConfigOption, PodSpec, Volume,
+    VolumeMount,
 };
 use orlop_crds::pod::{FurtherContainer, Mount, PodExtensions, ProgramOptions};
 
@@ -74,10 +74,7 @@ pub(crate) fn pod(program: &Program<'_>, main: Container) -> PodSpec {
         security_context: main
             .security_context
             .clone()
-            .map(|context| SecurityContext {
-                run_as_user: extensions.run_as_user.or(context.run_as_user),
-                ..context
-            }),
+            .map(|context| users::declared(context, extensions.run_as)),
         ..main
     };
     let sidecars = extensions.sidecars.iter().map(|declared| Container {
@@ -123,6 +120,7 @@ fn further(program: &Program<'_>, declared: &FurtherContainer) -> Container {
         image,
         command,
         args,
+        run_as,
         env,
         resources,
         mounts,
@@ -142,7 +140,7 @@ fn further(program: &Program<'_>, declared: &FurtherContainer) -> Container {
         env_from: non_empty(program.bindings.env_from.clone()),
         resources: resources.as_ref().and_then(pods::resources),
         volume_mounts: non_empty(mounts.collect()),
-        security_context: Some(pods::restricted_container()),
+        security_context: Some(users::declared(pods::restricted_container(), *run_as)),
         ..pods::container()
     };
     // Only the schema of a sidecar has probes.

@@ -1,10 +1,12 @@
 //! Probes of the main container and of sidecars.
 
 use k8s_openapi::{
-    api::core::v1::{Container, ExecAction, HTTPGetAction, Probe, TCPSocketAction},
+    api::core::v1::{Container, ExecAction, HTTPGetAction, HTTPHeader, Probe, TCPSocketAction},
     apimachinery::pkg::util::intstr::IntOrString,
 };
 use orlop_crds::pod as spec;
+
+use crate::kube::pods::non_empty;
 
 const PERIOD_SECS: i32 = 2;
 /// Time for a program to start if it declares no other. Servers on the JVM and programs that build
@@ -13,8 +15,8 @@ const STARTUP_SECS: i32 = 600;
 /// Longest pause between two probes of a container that starts.
 const STARTUP_PERIOD_SECS_MAX: i32 = 10;
 
-/// Adds the probes to a container. `port` is the name of the port that they use by default.
-pub(crate) fn probed(container: Container, probes: &spec::Probes, port: &str) -> Container {
+/// Adds the probes to a container. `port` is the name of the port that they use by default, if it has one.
+pub(crate) fn probed(container: Container, probes: &spec::Probes, port: Option<&str>) -> Container {
     let spec::Probes {
         startup: declared,
         readiness,
@@ -23,12 +25,10 @@ pub(crate) fn probed(container: Container, probes: &spec::Probes, port: &str) ->
     // `liveness` must not stop a container before it was ready once. Without `liveness`, nothing
     // stops it.
     let ready = liveness.as_ref().map(|it| readiness.as_ref().unwrap_or(it));
-    let probe = |declared: &spec::Probe| probe(declared, port);
-    let readiness = readiness
-        .as_ref()
-        .map_or_else(|| probe(&accepts_connections()), probe);
+    let probe = |declared: &spec::Probe| probe(declared, port.unwrap_or_default());
+    let readiness = readiness.clone().or(port.map(|_| accepts_connections()));
     Container {
-        readiness_probe: Some(readiness),
+        readiness_probe: readiness.as_ref().map(probe),
         liveness_probe: liveness.as_ref().map(probe),
         startup_probe: startup(declared.as_ref(), ready).as_ref().map(probe),
         ..container
@@ -110,10 +110,15 @@ fn probe(declared: &spec::Probe, default_port: &str) -> Probe {
             IntOrString::Int,
         )
     };
+    let header = |header: &spec::HttpHeader| HTTPHeader {
+        name: header.name.clone(),
+        value: header.value.clone(),
+    };
     Probe {
         http_get: http_get.as_ref().map(|of| HTTPGetAction {
             path: Some(of.path.clone()),
             port: port(of.port),
+            http_headers: non_empty(of.http_headers.iter().map(header).collect()),
             ..HTTPGetAction::default()
         }),
         tcp_socket: tcp_socket.as_ref().map(|of| TCPSocketAction {

@@ -144,7 +144,7 @@ fn sidecars_start_before_init_containers() {
 /// The startup probe of a container with these probes.
 fn startup(probes: &Value) -> Option<k8s_openapi::api::core::v1::Probe> {
     let probes = serde_json::from_value(probes.clone()).unwrap();
-    probed(Container::default(), &probes, "http").startup_probe
+    probed(Container::default(), &probes, Some("http")).startup_probe
 }
 
 #[test]

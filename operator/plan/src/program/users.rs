@@ -1,4 +1,4 @@
-//! Numeric users for images that have the name of a user, such as `USER node`.
+//! The users of containers: declared ones, and numbers for images that name theirs, such as `USER node`.
 //!
 //! The Pod Security profile `restricted` requires `runAsNonRoot`. The kubelet does not look into an
 //! image, so it refuses a name, which may belong to root. After this refusal the container gets a
@@ -8,9 +8,10 @@
 use std::{collections::BTreeMap, fmt};
 
 use k8s_openapi::{
-    api::core::v1::{Pod, PodTemplateSpec},
+    api::core::v1::{Capabilities, Pod, PodTemplateSpec, SecurityContext},
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
+use orlop_crds::pod::RunAs;
 
 use super::revision::Revision;
 use crate::{
@@ -21,6 +22,26 @@ use crate::{
         pod_status::{containers, refused_user, user_number},
     },
 };
+
+/// The context with the declared user and group.
+///
+/// An image that starts as root changes the owner of files and then its own user. So it keeps the capabilities
+/// that the container runtime gives by default, except those for forged packets and for device files.
+pub(super) fn declared(
+    mut context: SecurityContext,
+    RunAs { user, group }: RunAs,
+) -> SecurityContext {
+    context.run_as_user = user.or(context.run_as_user);
+    context.run_as_group = group.or(context.run_as_group);
+    if user == Some(0) {
+        context.run_as_non_root = Some(false);
+        context.capabilities = Some(Capabilities {
+            add: None,
+            drop: Some(["MKNOD", "NET_RAW"].map(str::to_owned).into()),
+        });
+    }
+    context
+}
 
 /// User of containers by the container's name. All Jobs of one purpose have one entry.
 #[derive(Clone, Debug, Default, PartialEq)]

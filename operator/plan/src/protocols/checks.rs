@@ -4,7 +4,10 @@
 use std::{collections::BTreeMap, net::IpAddr, time::Duration};
 
 use jiff::{SignedDuration, Timestamp};
-use orlop_crds::release::{Check, PrometheusCheck};
+use orlop_crds::{
+    pod::HttpHeader,
+    release::{Check, PrometheusCheck},
+};
 
 /// All checks that an object needs now.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -34,6 +37,7 @@ pub enum CheckTarget {
     /// Sends a GET request.
     Http {
         address: Address,
+        headers: Vec<HttpHeader>,
         status: u16,
         /// Text that the response must contain.
         body: Option<String>,
@@ -183,6 +187,7 @@ pub(crate) fn request_for(
                 path: http.path.clone(),
                 ..revision_address?
             },
+            headers: http.http_headers.clone(),
             status: u16::try_from(http.status()).ok()?,
             body: http.body.clone(),
             timeout: Duration::from_millis(http.timeout().as_millis()),

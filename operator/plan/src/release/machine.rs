@@ -29,6 +29,8 @@
 //! - `Draining` lasts until the old revision has finished its last job.
 //! - There is no preview and no `Keeping`.
 //!
+//! A service without a port also has `Gated` before `Starting`, and no `Keeping`.
+//!
 //! If two revisions cannot run at the same time, `Gated` comes before `Starting`, which scales the
 //! old revision to zero. No revision serves from then until the checks before the switch have passed.
 //!

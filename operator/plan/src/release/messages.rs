@@ -132,7 +132,7 @@ fn waits_for(release: &ReleaseStatus, policy: &ReleasePolicy) -> String {
     match release.phase {
         ReleasePhase::Migrating => format!("the migration of revision {to} to succeed"),
         ReleasePhase::Starting if policy.stops_old_first => format!(
-            "revision {from} to stop, because only one node can mount their volume, and for the replicas of revision {to} to be ready"
+            "revision {from} to stop, because only one may run, and for the replicas of revision {to} to be ready"
         ),
         ReleasePhase::Starting => format!("the replicas of revision {to} to be ready"),
         ReleasePhase::Checking => "the checks before the switch to pass".to_owned(),
@@ -168,6 +168,9 @@ fn next(release: &ReleaseStatus, policy: &ReleasePolicy, deadline: &str) -> Stri
         }
         ReleasePhase::Gated if policy.stops_old_first => {
             format!("revision {from} stops, and then revision {to} starts")
+        }
+        ReleasePhase::Gated if policy.start == super::Start::AfterGate => {
+            format!("revision {to} starts")
         }
         ReleasePhase::Gated => format!("the switch to revision {to}"),
         ReleasePhase::Scaling => {

@@ -21,7 +21,7 @@ use orlop_crds::{
 };
 
 pub(crate) use machine::{Migration, MigrationRequest, Migrations, PodReplacement};
-pub(crate) use observation::{pod_replacement_mark, pods_of, revision_states};
+pub(crate) use observation::{pod_replacement_mark, pods_of, ready_replicas, revision_states};
 pub(crate) use state::{active, taken_back, under_way, without_messages};
 
 use self::{machine::StateMachine, state::ReleaseState};
@@ -44,6 +44,7 @@ pub(crate) struct DesiredRelease {
 pub(crate) struct ReleasePolicy {
     pub(crate) traffic: Traffic,
     pub(crate) gate: Gate,
+    pub(crate) start: Start,
     /// Replicas of the new revision until its checks have passed and it is promoted. `None` if no
     /// preview is declared.
     pub(crate) preview_replicas: Option<i32>,
@@ -55,7 +56,7 @@ pub(crate) struct ReleasePolicy {
     /// Time from the switch until the old pods have no connections any more.
     pub(crate) drain: SignedDuration,
     pub(crate) keep_old: SignedDuration,
-    /// Whether two revisions cannot run at the same time, because only one node can mount a volume.
+    /// Whether two revisions cannot run at the same time, for example with a volume for one writer.
     /// The old revision then stops before the new one starts, and starts again if that fails.
     pub(crate) stops_old_first: bool,
 }
@@ -67,6 +68,14 @@ pub(crate) enum Traffic {
     Requests,
     /// Jobs of a queue. Every running revision takes them.
     Jobs(HandoverMode),
+}
+
+/// When the pods of a new revision start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Start {
+    BeforeGate,
+    /// They would take work at once, or need the place of the old ones.
+    AfterGate,
 }
 
 /// What a ready revision waits for before the release continues.
@@ -89,6 +98,7 @@ impl ReleasePolicy {
         Self {
             traffic: Traffic::Requests,
             gate: Gate::of(strategy.promote.as_ref()),
+            start: Start::BeforeGate,
             preview_replicas: strategy
                 .preview
                 .as_ref()
@@ -105,8 +115,10 @@ impl ReleasePolicy {
 
     /// `stop_timeout`: longest time that a worker needs to finish its jobs and end.
     pub(crate) fn of_workers(release: &WorkerRelease, stop_timeout: SignedDuration) -> Self {
+        let traffic = Traffic::Jobs(release.mode.unwrap_or(HandoverMode::Handover));
         Self {
-            traffic: Traffic::Jobs(release.mode.unwrap_or(HandoverMode::Handover)),
+            traffic,
+            start: Start::of(traffic),
             gate: Gate::of(release.promote.as_ref()),
             preview_replicas: None,
             checks_before: false,
@@ -127,10 +139,27 @@ impl ReleasePolicy {
     /// the switch.
     pub(crate) fn stopping_old_first(self) -> Self {
         Self {
+            stops_old_first: true,
+            ..self.without_idle_revision()
+        }
+    }
+
+    /// The policy in which no revision runs while it waits, neither for its promotion nor for an `undo`.
+    pub(crate) fn without_idle_revision(self) -> Self {
+        Self {
+            start: Start::AfterGate,
             drain: SignedDuration::ZERO,
             keep_old: SignedDuration::ZERO,
-            stops_old_first: true,
             ..self
+        }
+    }
+}
+
+impl Start {
+    const fn of(traffic: Traffic) -> Self {
+        match traffic {
+            Traffic::Requests | Traffic::Jobs(HandoverMode::Overlap) => Self::BeforeGate,
+            Traffic::Jobs(HandoverMode::Handover) => Self::AfterGate,
         }
     }
 }

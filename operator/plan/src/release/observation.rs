@@ -47,17 +47,7 @@ pub(crate) fn revision_states(
 fn revision_state(deployment: &Deployment, pods: &[&Pod]) -> RevisionState {
     let status = deployment.status.as_ref();
     let replicas = deployment.spec.as_ref().and_then(|spec| spec.replicas);
-    let ready = status.and_then(|status| status.ready_replicas).unwrap_or(0);
-    // A pod without a probe is ready as soon as it runs, also if it crashes a second later.
-    let is_unprobed = deployment.spec.as_ref().is_some_and(|spec| {
-        spec.min_ready_seconds.is_some() && !pods::has_readiness_probe(&spec.template)
-    });
-    let available = status.and_then(|status| status.available_replicas);
-    let ready = if is_unprobed {
-        available.unwrap_or(0)
-    } else {
-        ready
-    };
+    let ready = ready_replicas(deployment);
     let was_available = pod_status::deployment_condition(deployment, "Progressing")
         .is_some_and(|condition| condition.reason.as_deref() == Some("NewReplicaSetAvailable"));
     let replacement_mark = pod_replacement_mark(deployment).and_then(|mark| mark.parse().ok());
@@ -77,6 +67,23 @@ fn revision_state(deployment: &Deployment, pods: &[&Pod]) -> RevisionState {
             .unwrap_or_default(),
         replacement_mark,
     }
+}
+
+/// A pod without a probe is ready as soon as it runs, also if it crashes a second later. So it counts only when
+/// it is available.
+pub(crate) fn ready_replicas(deployment: &Deployment) -> i32 {
+    let is_unprobed = deployment.spec.as_ref().is_some_and(|spec| {
+        spec.min_ready_seconds.is_some() && !pods::has_readiness_probe(&spec.template)
+    });
+    let status = deployment.status.as_ref();
+    let ready = status.and_then(|status| {
+        if is_unprobed {
+            status.available_replicas
+        } else {
+            status.ready_replicas
+        }
+    });
+    ready.unwrap_or(0)
 }
 
 /// The annotation that distinguishes replaced pods from those before them.

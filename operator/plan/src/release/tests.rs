@@ -412,7 +412,7 @@ fn a_promoted_revision_has_all_its_replicas_before_the_switch() {
 fn old_workers_stop_only_when_new_ones_are_ready_and_may_finish_their_jobs() {
     for mode in [HandoverMode::Handover, HandoverMode::Overlap] {
         let mut policy = policy();
-        policy.traffic = Traffic::Jobs(mode);
+        policy.set_traffic(Traffic::Jobs(mode));
         let desired = desired(policy, REPLICAS);
         let (mut record, mut cluster) = only_running('a', Faults::NONE);
         let mut is_drained = false;
@@ -454,7 +454,8 @@ fn workers_are_promoted_before_their_start_or_while_both_revisions_take_jobs() {
     ];
     for (mode, expected) in new_replicas {
         let mut policy = policy();
-        (policy.traffic, policy.gate) = (Traffic::Jobs(mode), Gate::Manual);
+        policy.set_traffic(Traffic::Jobs(mode));
+        policy.gate = Gate::Manual;
         let desired = desired(policy, REPLICAS);
         let (mut record, mut cluster) = only_running('a', Faults::NONE);
         let gated = loop {

@@ -7,19 +7,15 @@
 //!
 //! See "Non-graceful node shutdown" in the documentation of Kubernetes.
 
-use jiff::{SignedDuration, Timestamp};
-use orlop_crds::{Fix, Reason, RootCause};
+use jiff::Timestamp;
+use orlop_crds::{Reason, RootCause};
 
 use super::Tier;
 use crate::{
     Kind, ObjectName, Observed, Readiness, Report,
-    diagnosis::Cause,
+    diagnosis::on_lost_machine,
     kube::{labels::POD_NAME, metadata},
 };
-
-/// Time after the end of the grace period. A kubelet that runs kills the pod then, and needs seconds to
-/// unmount its volumes.
-const OVERDUE_AFTER: SignedDuration = SignedDuration::from_mins(1);
 
 /// Replaces a cause that would let the user wait, or search the log of a pod that does not run.
 pub(super) fn explain<S>(report: &mut Report<S>, tier: &Tier, observed: &Observed, now: Timestamp) {
@@ -34,22 +30,10 @@ pub(super) fn explain<S>(report: &mut Report<S>, tier: &Tier, observed: &Observe
 
 fn cause(tier: &Tier, observed: &Observed, now: Timestamp) -> Option<RootCause> {
     let overdue = observed.pods.iter().filter_map(|pod| {
-        // The time of a deletion is the end of the grace period.
-        let due = pod.metadata.deletion_timestamp.as_ref()?.0;
         let (set, _) = metadata::label(&pod.metadata, POD_NAME)?.rsplit_once('-')?;
-        let machine = pod.spec.as_ref()?.node_name.as_deref()?;
-        (now.duration_since(due) >= OVERDUE_AFTER).then_some((set, machine))
+        Some((set, on_lost_machine(pod, now)?))
     });
-    let (set, machine) = overdue.min()?;
-    let detail = format!(
-        "a pod stays Terminating, because the Node '{machine}' does not confirm that it has ended"
-    );
-    // This is no remedy for a program. On a machine that still runs, the volume would get a second writer.
-    let fix = Fix::outside(format!(
-        "start that machine again; or make sure that it is switched off, and run `kubectl taint node \
-         {machine} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`"
-    ));
-    let cause = Cause::new(Reason::Unreachable, detail).with_fix(fix);
+    let (set, cause) = overdue.min()?;
     Some(cause.at(&tier.component, &ObjectName::new(Kind::StatefulSet, set)))
 }
 

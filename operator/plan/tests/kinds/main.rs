@@ -26,6 +26,7 @@ mod programs;
 mod released;
 mod render;
 mod restores;
+mod secrets;
 #[path = "../simulator/seed.rs"]
 #[expect(dead_code, reason = "the simulator uses the rest")]
 mod seed;

@@ -232,3 +232,74 @@ fn an_exposed_port_that_the_container_does_not_have_is_refused() {
         "{refusal}"
     );
 }
+
+#[test]
+fn only_the_containers_that_ask_for_root_leave_the_restricted_profile() {
+    let services = services(&json!([{
+        "name": "web", "image": "acme/web:1", "port": 80, "runAsUser": 999, "runAsGroup": 0,
+        "initContainers": [{"name": "own", "image": "acme/tools:1", "runAsUser": 0}],
+    }]));
+    let pod = json!(pod(&services[0].1));
+    assert_eq!(
+        pod["containers"][0]["securityContext"],
+        json!({"runAsUser": 999, "runAsGroup": 0, "allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}})
+    );
+    let root = json!({
+        "runAsUser": 0, "runAsNonRoot": false, "allowPrivilegeEscalation": false,
+        "capabilities": {"drop": ["MKNOD", "NET_RAW"]},
+    });
+    assert_eq!(pod["initContainers"][0]["securityContext"], root);
+    assert_eq!(pod["securityContext"]["runAsNonRoot"], true);
+    assert_eq!(
+        pod["securityContext"]["sysctls"][0]["name"],
+        "net.ipv4.ip_unprivileged_port_start"
+    );
+}
+
+#[test]
+fn a_program_without_a_port_must_stay_up_and_gets_its_signal_without_a_pause() {
+    let services =
+        services(&json!([{"name": "jobs", "image": "acme/web:1", "stopTimeout": "10m"}]));
+    let objects = &services[0].1;
+    assert_eq!(
+        deployment(objects).spec.as_ref().unwrap().min_ready_seconds,
+        Some(5)
+    );
+    assert_eq!(pod(objects).termination_grace_period_seconds, Some(600));
+    let container = &pod(objects).containers[0];
+    assert_eq!(
+        (
+            &container.ports,
+            &container.readiness_probe,
+            &container.lifecycle
+        ),
+        (&None, &None, &None)
+    );
+}
+
+#[test]
+fn nothing_gets_the_address_of_a_component_that_has_none() {
+    let jobs = json!({"name": "jobs", "image": "acme/web:1"});
+    let web = json!({"name": "web", "image": "acme/web:1", "port": 80, "uses": [{"name": "jobs"}]});
+    for (field, spec) in [
+        (
+            "spec.services[web].uses[].name",
+            json!({"services": [jobs, web]}),
+        ),
+        (
+            "spec.hostNames[jobs].component",
+            json!({"services": [jobs], "hostNames": [{"name": "jobs"}]}),
+        ),
+        (
+            "spec.hostNames[db].component",
+            json!({"hostNames": [{"name": "db"}]}),
+        ),
+        (
+            "spec.hostNames[shop-db].name",
+            json!({"hostNames": [{"name": "shop-db"}]}),
+        ),
+    ] {
+        let platform = AppPlatform::new("shop", serde_json::from_value(spec).unwrap());
+        assert_eq!(platform.validate(&settings()).unwrap_err().field, field);
+    }
+}

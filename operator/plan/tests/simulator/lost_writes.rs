@@ -96,6 +96,21 @@ fn a_creation_of_jobs_and_an_ingress_survives_a_fault_at_any_write() {
 }
 
 #[test]
+fn a_creation_of_a_secret_and_a_host_name_survives_a_fault_at_any_write() {
+    let env = json!([{"name": "KEY", "secretKeyRef": {"name": "key", "key": "value"}}]);
+    let spec = json!({
+        "secrets": [{"name": "key"}], "hostNames": [{"name": "backend"}],
+        "services": [manifests::service("backend", "example/backend:1", 1)],
+        "jobs": [{"name": "report", "image": "example/report:1", "schedule": "30 3 * * *", "env": env}],
+    });
+    with_fault_at_each_write("secrets", &Simulation::new(1, 1, 100), |simulation| {
+        let body = manifests::platform(serde_json::from_value(spec.clone()).unwrap());
+        simulation.api.create(body, at(simulation.now)).unwrap();
+        simulation.run_until_stable()
+    });
+}
+
+#[test]
 fn a_release_of_an_application_survives_a_fault_at_any_write() {
     with_fault_at_each_write("application", &running_platform(), |simulation| {
         set_platform_spec(simulation, platform_spec(2));

@@ -38,3 +38,4 @@ mod taken_back;
 mod trace;
 mod user_actions;
 mod volumes;
+mod without_port;

@@ -9,6 +9,8 @@ metadata:
   annotations: {note: what it is for}
 spec:
   isolated: true
+  secrets: [{name: key, length: 32, encoding: Hex, deletion: Keep}]
+  hostNames: [{name: postgres, component: db}]
   release:
     promote: {mode: Automatic}
     preview: {replicas: 2, header: {name: X-Preview, value: "next"}}
@@ -135,7 +137,7 @@ spec:
     resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
     probes:
       startup: &timing
-        httpGet: {path: /up, port: 8081}
+        httpGet: {path: /up, port: 8081, httpHeaders: [{name: Host, value: shop.example}]}
         initialDelaySeconds: 1
         periodSeconds: 2
         timeoutSeconds: 3
@@ -145,7 +147,10 @@ spec:
     replicas: 3
     ports: [{name: metrics, port: 9090}]
     expose: {type: NodePort, ports: [{name: metrics, port: 90, nodePort: 30090}], annotations: {disk: any text}}
+    stopTimeout: 5m
+    singleInstance: false
     runAsUser: 1000
+    runAsGroup: 0
     volumes: &volumes
     - {name: config, path: /etc/app/app.conf, configMap: {name: app, key: app.conf, executable: true}}
     - {name: keys, path: /etc/keys, secret: {name: keys, key: private, executable: true}}
@@ -156,6 +161,8 @@ spec:
     - name: first
       image: registry.example/tools:1
       command: [/bin/prepare]
+      runAsUser: 0
+      runAsGroup: 0
       args: [--all]
       env: *env
       resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
@@ -165,13 +172,15 @@ spec:
     - name: proxy
       image: registry.example/proxy:1
       command: [/bin/proxy]
+      runAsUser: 0
+      runAsGroup: 0
       args: [--all]
       env: *env
       resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
       mounts: [{volume: data, path: /data}]
       probes:
         startup: &request
-          httpGet: {path: /ready, port: 9000}
+          httpGet: {path: /ready, port: 9000, httpHeaders: [{name: Host, value: shop.example}]}
           initialDelaySeconds: 1
           periodSeconds: 5
           timeoutSeconds: 3
@@ -207,12 +216,12 @@ spec:
       drain: 30s
       keepOld: 2m
       history: 5
-      migrate: {image: "registry.example/shop/web:1.4", command: [/bin/migrate], args: [--up], timeout: 10m, retries: 2}
+      migrate: {image: "registry.example/shop/web:1.4", command: [/bin/migrate], runAsUser: 0, runAsGroup: 0, args: [--up], timeout: 10m, retries: 2}
       checks:
-      - {name: smoke, job: {image: smoke, command: [/bin/smoke], args: [--all], timeout: 1m}}
+      - {name: smoke, job: {image: smoke, command: [/bin/smoke], runAsUser: 0, runAsGroup: 0, args: [--all], timeout: 1m}}
       - name: home
         when: BeforeSwitch
-        http: {path: /health, status: 200, body: fine, timeout: 10s}
+        http: {path: /health, httpHeaders: [{name: Host, value: shop.example}], status: 200, body: fine, timeout: 10s}
         interval: 2s
         count: 5
         failures: 1
@@ -288,6 +297,7 @@ spec:
     podLabels: {disk: ssd}
     podAnnotations: {disk: any text}
     runAsUser: 1000
+    runAsGroup: 0
     volumes: *volumes
     initContainers: *containers
     sidecars: *sidecars
@@ -405,12 +415,12 @@ spec:
       drain: 30s
       keepOld: 2m
       history: 5
-      migrate: {image: "registry.example/shop/web:1.4", command: [/bin/migrate], args: [--up], timeout: 10m, retries: 2}
+      migrate: {image: "registry.example/shop/web:1.4", command: [/bin/migrate], runAsUser: 0, runAsGroup: 0, args: [--up], timeout: 10m, retries: 2}
       checks:
-      - {name: smoke, job: {image: smoke, command: [/bin/smoke], args: [--all], timeout: 1m}}
+      - {name: smoke, job: {image: smoke, command: [/bin/smoke], runAsUser: 0, runAsGroup: 0, args: [--all], timeout: 1m}}
       - name: home
         when: BeforeSwitch
-        http: {path: /health, status: 200, body: fine, timeout: 10s}
+        http: {path: /health, httpHeaders: [{name: Host, value: shop.example}], status: 200, body: fine, timeout: 10s}
         interval: 2s
         count: 5
         failures: 1
@@ -466,6 +476,7 @@ spec:
     - {application: billing, component: api}
     - {namespace: vault}
     runAsUser: 1000
+    runAsGroup: 0
     volumes:
     - {name: config, path: /etc/app/app.conf, configMap: {name: app, key: app.conf, executable: true}}
     - {name: keys, path: /etc/keys, secret: {name: keys, key: private, executable: true}}
@@ -476,6 +487,8 @@ spec:
     - name: first
       image: registry.example/tools:1
       command: [/bin/prepare]
+      runAsUser: 0
+      runAsGroup: 0
       args: [--all]
       env: *env
       resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
@@ -485,13 +498,15 @@ spec:
     - name: proxy
       image: registry.example/proxy:1
       command: [/bin/proxy]
+      runAsUser: 0
+      runAsGroup: 0
       args: [--all]
       env: *env
       resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
       mounts: [{volume: data, path: /data}]
       probes:
         startup: &request
-          httpGet: {path: /ready, port: 9000}
+          httpGet: {path: /ready, port: 9000, httpHeaders: [{name: Host, value: shop.example}]}
           initialDelaySeconds: 1
           periodSeconds: 5
           timeoutSeconds: 3
@@ -587,7 +602,7 @@ spec:
     args: [--all]
     probes:
       startup: &request
-        httpGet: {path: /ready, port: 9000}
+        httpGet: {path: /ready, port: 9000, httpHeaders: [{name: Host, value: shop.example}]}
         initialDelaySeconds: 1
         periodSeconds: 5
         timeoutSeconds: 3

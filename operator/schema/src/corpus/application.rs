@@ -173,6 +173,11 @@ pub(super) fn routes() -> Vec<Relation<'static>> {
             Some("spec.services"),
         ),
         (
+            "a route without a port".to_owned(),
+            vec![("/spec/services/0/port".to_owned(), Value::Null)],
+            Some("spec.services[0]"),
+        ),
+        (
             "a TCP service with a route".to_owned(),
             vec![("/spec/services/0/protocol".to_owned(), json!("TCP"))],
             Some("spec.services[0]"),

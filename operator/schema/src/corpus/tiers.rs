@@ -30,11 +30,7 @@ pub(super) fn image_or_api() -> Vec<Relation<'static>> {
             Some("spec"),
         ),
         spec("neither image nor API", json!({}), Some("spec")),
-        spec(
-            "an image without a port",
-            json!({"image": "web"}),
-            Some("spec"),
-        ),
+        spec("an image without a port", json!({"image": "web"}), None),
         spec(
             "an API with a port",
             json!({"api": api, "port": 80}),

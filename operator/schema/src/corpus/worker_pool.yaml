@@ -30,6 +30,7 @@ spec:
   - {application: billing, component: api}
   - {namespace: vault}
   runAsUser: 1000
+  runAsGroup: 0
   volumes:
   - {name: config, path: /etc/app/app.conf, configMap: {name: app, key: app.conf, executable: true}}
   - {name: keys, path: /etc/keys, secret: {name: keys, key: private, executable: true}}
@@ -40,6 +41,8 @@ spec:
   - name: first
     image: registry.example/tools:1
     command: [/bin/prepare]
+    runAsUser: 0
+    runAsGroup: 0
     args: [--all]
     env: *env
     resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
@@ -49,13 +52,15 @@ spec:
   - name: proxy
     image: registry.example/proxy:1
     command: [/bin/proxy]
+    runAsUser: 0
+    runAsGroup: 0
     args: [--all]
     env: *env
     resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
     mounts: [{volume: data, path: /data}]
     probes:
       startup: &request
-        httpGet: {path: /ready, port: 9000}
+        httpGet: {path: /ready, port: 9000, httpHeaders: [{name: Host, value: shop.example}]}
         initialDelaySeconds: 1
         periodSeconds: 5
         timeoutSeconds: 3
@@ -99,7 +104,7 @@ spec:
   args: [--all]
   probes:
     startup: &request
-      httpGet: {path: /ready, port: 9000}
+      httpGet: {path: /ready, port: 9000, httpHeaders: [{name: Host, value: shop.example}]}
       initialDelaySeconds: 1
       periodSeconds: 5
       timeoutSeconds: 3

@@ -49,7 +49,7 @@ pub(crate) fn broken_rules(object: &Object, rules: &Rules) -> Vec<BrokenRule> {
     let rule =
         |field: &str, value, sentence| BrokenRule::new(&name, field.to_owned(), value, sentence);
     let (section, field, least, count) = match object {
-        Object::AppService(service) if !may_have_one_writer(&service.spec) => {
+        Object::AppService(service) if !may_be_limited_to_one_pod(&service.spec) => {
             let template = &service.spec.template;
             match template.scale.as_ref().map(CpuScale::min) {
                 None => (
@@ -153,12 +153,14 @@ pub(crate) fn foreign_images(
     images.into_iter().map(rule).collect()
 }
 
-/// Whether a volume may limit the service to one replica. The spec does not show the access modes of an
-/// existing claim.
-pub(crate) fn may_have_one_writer(spec: &AppServiceSpec) -> bool {
+/// Whether `singleInstance` or a volume may limit the service to one replica. The spec does not show the access
+/// modes of an existing claim.
+pub(crate) fn may_be_limited_to_one_pod(spec: &AppServiceSpec) -> bool {
     let mut volumes = spec.container.extensions.volumes.iter();
-    volumes
-        .any(|it| it.existing_claim.is_some() || it.claim.as_ref().is_some_and(Claim::is_exclusive))
+    spec.container.single_instance
+        || volumes.any(|it| {
+            it.existing_claim.is_some() || it.claim.as_ref().is_some_and(Claim::is_exclusive)
+        })
 }
 
 /// `None` for an external broker.

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::{
     Object, Observed,
-    engine::rules::may_have_one_writer,
+    engine::rules::may_be_limited_to_one_pod,
     kube::{labels, metadata},
 };
 
@@ -119,7 +119,7 @@ impl Heir {
     }
 
     fn service(&mut self, spec: &mut AppServiceSpec) {
-        if spec.template.scale.is_none() && !may_have_one_writer(spec) {
+        if spec.template.scale.is_none() && !may_be_limited_to_one_pod(spec) {
             let field: Field<'_, _> = ("replicas", &mut spec.template.replicas, |it| {
                 &mut it.replicas
             });

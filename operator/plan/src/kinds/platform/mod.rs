@@ -5,9 +5,11 @@ mod component;
 mod defaults;
 mod flows;
 mod handover;
+mod host_names;
 mod jobs;
 mod release_settings;
 mod routers;
+mod secrets;
 mod status;
 mod validate;
 
@@ -21,13 +23,14 @@ use serde_json::json;
 use self::{
     handover::{Handover, routes},
     jobs::Jobs,
+    secrets::Secrets,
     status::Pending,
     validate::ValidatedPlatform,
 };
 use crate::{
     BrokenRule, Invalid, Kind, Needs, Object, ObjectName, Observed, Reconcile, Report, Settings,
     Sources, Writes,
-    engine::{next_while_starting, rules},
+    engine::{next_while_starting, rules, soon},
     isolation::enforcement,
     kinds::{
         cache,
@@ -69,6 +72,7 @@ impl Reconcile for AppPlatform {
         let copies = rollout::secret_names(&platform.application, observed);
         let mut all = ObjectName::secrets(declared.chain(copies));
         all.extend(jobs::claim_names(platform));
+        all.extend(secrets::to_read(platform));
         all
     }
 
@@ -150,9 +154,15 @@ impl Reconcile for AppPlatform {
         let flows = flows::of(platform, edge, observed);
         let isolation = flows::isolation(platform, &flows, recorded, observed);
 
-        // No pod starts without its policies. The edge refers to the components, so it follows them.
+        // No pod starts without its policies and secrets, or while a host name leads to another application. The
+        // edge refers to the components, so it follows them.
+        let (secrets, hosts) = (
+            Secrets::new(platform, observed),
+            host_names::objects(platform),
+        );
         let policies = isolation.iter().flat_map(|it| &it.policies);
-        let mut objects: Vec<_> = policies.chain(&declared).cloned().collect();
+        let first = policies.chain(&secrets.objects).chain(&hosts);
+        let mut objects: Vec<_> = first.chain(&declared).cloned().collect();
         objects.retain(|object| !held.contains_key(&object.name()));
         objects.extend(edge.into_iter().flat_map(DesiredEdge::objects));
         quota::add_missing_limits(&mut objects, observed);
@@ -160,6 +170,7 @@ impl Reconcile for AppPlatform {
         let jobs = Jobs::new(platform, recorded, observed, now);
         objects.extend(jobs.objects());
         let mut keep = jobs.keep();
+        keep.extend(secrets::to_read(platform));
         keep.extend(retiring.keys().chain(held.keys()).cloned());
         keep.extend(edge.into_iter().flat_map(|edge| edge.keep(observed)));
         let mut writes = Writes::new(objects, keep, recorded, observed);
@@ -180,7 +191,7 @@ impl Reconcile for AppPlatform {
                 .is_some_and(|isolation| isolation.is_untested),
             ..status::status(platform, &jobs, edge, observed, &pending, now)
         };
-        let mut report = report(platform, (status, writes), edge, observed, now);
+        let mut report = report(platform, (status, writes), secrets, edge, observed, now);
         report.wake_at = report.wake_at.into_iter().chain(jobs.wake_at(now)).min();
         match isolation {
             Some(isolation) => isolation.report(report, now),
@@ -203,12 +214,17 @@ fn components(
 
 fn report(
     platform: &ValidatedPlatform,
-    (status, writes): (AppPlatformStatus, Writes),
+    (mut status, writes): (AppPlatformStatus, Writes),
+    secrets: Secrets,
     edge: Option<&DesiredEdge<'_>>,
     observed: &Observed,
     now: Timestamp,
 ) -> Report<AppPlatformStatus> {
-    let readiness = status::readiness(&status.components);
+    status.secrets = secrets.records;
+    // A lost secret is also the cause of the components that wait for it.
+    let lost = secrets.problems.into_iter().next();
+    let readiness = lost.map_or_else(|| status::readiness(&status.components), Into::into);
+    let readiness = readiness.with_remark(&secrets.remarks.concat());
     let mut readiness = readiness.with_remark(&status::remark(&status, edge));
     if readiness.reason() == Reason::Available {
         readiness = readiness.with_remark(observed.cluster.remark());
@@ -219,6 +235,7 @@ fn report(
     let wake_at = edge
         .into_iter()
         .chain(rollout::wake_at(observed, now))
+        .chain(secrets.is_incomplete.then(|| soon(now)))
         .min();
     let deadline = status::deadline(platform, &status.components, observed);
     let report = Report::new(status, readiness, writes);

@@ -2,8 +2,9 @@
 
 use orlop_crds::{
     AppPlatformSpec,
+    app_platform::ServiceComponent,
     edge::Route,
-    pod::{Claim, ServiceTemplate, Volume},
+    pod::{Claim, ServiceTemplate},
     release::Preview,
 };
 
@@ -18,7 +19,8 @@ pub(super) struct Released<'a> {
     pub(super) name: &'a String,
     pub(super) routes: &'a Vec<Route>,
     pub(super) template: &'a ServiceTemplate,
-    pub(super) volumes: &'a [Volume],
+    /// `None` for an API.
+    pub(super) service: Option<&'a ServiceComponent>,
 }
 
 pub(super) fn components(spec: &AppPlatformSpec) -> impl Iterator<Item = Released<'_>> {
@@ -27,29 +29,39 @@ pub(super) fn components(spec: &AppPlatformSpec) -> impl Iterator<Item = Release
         name: &it.name,
         routes: &it.routes,
         template: &it.template,
-        volumes: &[],
+        service: None,
     });
     apis.chain(spec.services.iter().map(|it| Released {
         list: "services",
         name: &it.name,
         routes: &it.routes,
         template: &it.template,
-        volumes: &it.container.extensions.volumes,
+        service: Some(it),
     }))
 }
 
-/// The template of a component with the release options of the application as defaults. A component
-/// whose own claim allows one writer does not get those that need two revisions at once.
+/// The template of a component with the release options of the application as defaults. A service
+/// does not get those that would be refused in its own spec.
 pub(super) fn template_with_defaults(
     spec: &AppPlatformSpec,
     declared: &ServiceTemplate,
-    volumes: &[Volume],
+    service: Option<&ServiceComponent>,
 ) -> ServiceTemplate {
     let mut template = declared.clone();
     if let Some(mut defaults) = spec.release.clone() {
-        let mut claims = volumes.iter().filter_map(|volume| volume.claim.as_ref());
-        if claims.any(Claim::is_exclusive) {
-            (defaults.preview, defaults.keep_old) = (None, None);
+        if let Some(ServiceComponent {
+            port, container, ..
+        }) = service
+        {
+            let mut claims = container
+                .extensions
+                .volumes
+                .iter()
+                .filter_map(|volume| volume.claim.as_ref());
+            if port.is_none() || container.single_instance || claims.any(Claim::is_exclusive) {
+                (defaults.preview, defaults.keep_old) = (None, None);
+            }
+            defaults.drain.take_if(|_| port.is_none());
         }
         let release = template.release.get_or_insert_default();
         release.strategy = release.strategy.or(&defaults);

@@ -5,6 +5,7 @@ mod job;
 
 use std::collections::BTreeSet;
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use orlop_contract::types::Publish;
 use orlop_crds::{
     AppPlatform, AppPlatformSpec, RootCause,
@@ -15,7 +16,11 @@ use orlop_crds::{
 };
 
 pub(crate) use self::job::ValidatedJob;
-use super::release_settings::{self, Released, template_with_defaults};
+use super::{
+    host_names,
+    release_settings::{self, Released, template_with_defaults},
+    secrets::{self, ValidatedSecret},
+};
 use crate::{
     Invalid, Kind, ObjectName, Settings,
     engine::{remedy, validation::object_name},
@@ -23,6 +28,7 @@ use crate::{
         cache,
         edge::{self, Application, Routed},
     },
+    kube::labels,
     names::EDGE,
 };
 
@@ -36,6 +42,7 @@ pub struct ValidatedPlatform {
     pub(crate) application: Application,
     pub(crate) spec: AppPlatformSpec,
     pub(crate) jobs: Vec<ValidatedJob>,
+    pub(crate) secrets: Vec<ValidatedSecret>,
     /// `None` if no component has a route.
     pub(crate) edge: Option<Edge>,
 }
@@ -55,7 +62,7 @@ impl ValidatedPlatform {
     pub(crate) fn tcp_port_of(&self, component: &str) -> Option<i32> {
         let mut services = self.spec.services.iter();
         let service = services.find(|service| service.name == component)?;
-        (service.container.protocol == Some(Protocol::Tcp)).then_some(service.port)
+        (service.container.protocol == Some(Protocol::Tcp)).then_some(service.port?)
     }
 
     /// Completes the fix of the edge or of a job. They have no objects of Orlop that could do so.
@@ -80,6 +87,14 @@ impl ValidatedPlatform {
         cause
     }
 
+    /// Metadata of an object that belongs to the application itself, and to none of its components.
+    pub(crate) fn metadata(&self, name: String) -> ObjectMeta {
+        let owner = self.application.owner();
+        let mut labels = owner.labels("", Some(&self.application.name));
+        labels.remove(labels::NAME);
+        owner.child(name, labels)
+    }
+
     /// Components with routes.
     pub(crate) fn routed(&self) -> Vec<Routed<'_>> {
         routed(&self.spec)
@@ -101,7 +116,7 @@ pub(crate) fn validate(
     settings: &Settings,
 ) -> Result<ValidatedPlatform, Invalid> {
     let name = object_name(&object.metadata, NAME_CHARS_MAX)?;
-    let spec = &object.spec;
+    let spec = &secrets::with_object_names(&object.spec, &name);
     let components = components(spec);
     let field = |component: &str, field: &str| format!("{}.{field}", field_of(spec, component));
     let names = components
@@ -121,6 +136,7 @@ pub(crate) fn validate(
     events(spec)?;
     cdn::validate(spec)?;
     file_settings(spec)?;
+    host_names::validate(spec, &name)?;
     let jobs = spec.jobs.iter();
     let jobs = jobs.map(|declared| job::validate(declared, &name, &object.metadata));
     let jobs = jobs.collect::<Result<_, _>>()?;
@@ -147,6 +163,7 @@ pub(crate) fn validate(
         counts_clients: spec.counts_clients(),
     };
     Ok(ValidatedPlatform {
+        secrets: secrets::validate(object, &application.name)?,
         application,
         spec: spec.clone(),
         jobs,
@@ -192,7 +209,7 @@ fn field_of(spec: &AppPlatformSpec, component: &str) -> String {
 
 fn routed(spec: &AppPlatformSpec) -> impl Iterator<Item = Routed<'_>> {
     release_settings::components(spec).map(|it| {
-        let release = template_with_defaults(spec, it.template, it.volumes).release;
+        let release = template_with_defaults(spec, it.template, it.service).release;
         let preview = release.and_then(|release| release.strategy.preview);
         Routed {
             name: it.name,
@@ -230,7 +247,7 @@ fn references(spec: &AppPlatformSpec, components: &[(&str, Kind)]) -> Result<(),
             .iter()
             .any(|(known, kind)| *known == name && wanted.contains(kind));
         if found {
-            return Ok(());
+            return needs_port(spec, &field, name);
         }
         let kinds: Vec<_> = wanted.iter().map(|kind| kind.as_str()).collect();
         let kinds = kinds.join(" or ");
@@ -278,6 +295,21 @@ fn references(spec: &AppPlatformSpec, components: &[(&str, Kind)]) -> Result<(),
             let field = field("handler.http.service");
             exists(field, &handler.http.service, &[Kind::AppService])?;
         }
+    }
+    Ok(())
+}
+
+/// Refuses the address of a service that has none.
+fn needs_port(spec: &AppPlatformSpec, field: &str, component: &str) -> Result<(), Invalid> {
+    if spec
+        .services
+        .iter()
+        .any(|service| service.name == component && service.port.is_none())
+    {
+        return Err(Invalid::in_spec(
+            field,
+            &format!("must not be '{component}', which has no `port`"),
+        ));
     }
     Ok(())
 }

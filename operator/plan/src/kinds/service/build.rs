@@ -23,7 +23,7 @@ use orlop_crds::{
     pod::{Expose, ExposedPort},
 };
 
-use super::{assets, job_checks, migration, validate::ValidatedService};
+use super::{assets, job_checks, migration, single_instance, validate::ValidatedService};
 use crate::{
     Object, Observed,
     kube::{Owner, labels, pods},
@@ -151,7 +151,8 @@ fn deployment(
             strategy: Some(strategy(service, template, replacement)),
             min_ready_seconds: replacement
                 .filter(|replacement| !replacement.stops_old_pods)
-                .map(|_| HELD_SECS),
+                .map(|_| HELD_SECS)
+                .or(pods::min_ready_seconds(&template.pod)),
             template: template.running_pod(),
             ..DeploymentSpec::default()
         }),
@@ -169,7 +170,7 @@ fn strategy(
     template: &Template,
     replacement: Option<&PodReplacement>,
 ) -> DeploymentStrategy {
-    if service.exclusive.are_in(&template.pod) {
+    if service.exclusive.are_in(&template.pod) || single_instance::is_guarded(&template.pod) {
         return DeploymentStrategy {
             type_: Some("Recreate".to_owned()),
             rolling_update: None,

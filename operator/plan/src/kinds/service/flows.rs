@@ -39,15 +39,18 @@ pub(super) fn declared(service: &ValidatedService) -> Vec<Flow> {
     let (pods, spec) = (&Pods::of(Kind::AppService, &service.name), &service.spec);
     let further = &spec.container.ports;
     let (main, metrics) = match &service.workload {
-        Workload::Api(_) => (api::PORT.into(), Some(HEALTH_PORT.into())),
+        Workload::Api(_) => (Some(api::PORT.into()), Some(HEALTH_PORT.into())),
         Workload::Container { port, .. } => (*port, spec.port_named(METRICS)),
     };
-    let others = further.iter().map(|it| it.port).filter(|it| *it != main);
-    let mut all = vec![
-        flow(Peer::Clients, pods, [main].into_iter().chain(others)),
-        // It verifies each release, and sends the requests of checks.
-        flow(Peer::Operator, pods, [main]),
-    ];
+    let others = further
+        .iter()
+        .map(|further| further.port)
+        .filter(|port| Some(*port) != main);
+    let ports: Vec<_> = main.into_iter().chain(others).collect();
+    // A flow without ports would open all of them.
+    let mut all = Vec::from_iter((!ports.is_empty()).then(|| flow(Peer::Clients, pods, ports)));
+    // The operator verifies each release, and sends the requests of checks.
+    all.extend(main.map(|port| flow(Peer::Operator, pods, [port])));
     all.extend(metrics.map(|port| flow(Peer::Monitoring, pods, [port])));
     let exposed = spec.container.expose.iter().flat_map(|it| &it.ports);
     let exposed = exposed.filter_map(|it| spec.port_named(&it.name));

@@ -11,9 +11,11 @@ mod migration;
 mod observation;
 mod pod;
 mod scale;
+mod single_instance;
 mod status;
 mod validate;
 mod verification;
+mod without_port;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -101,13 +103,16 @@ impl Reconcile for AppService {
     }
 
     fn field(&self, setting: &str, cause: &RootCause) -> Option<String> {
+        if let Some(job) =
+            job_with_image(self, cause).filter(|_| matches!(setting, "image" | "runAsUser"))
+        {
+            return Some(format!("{job}.{setting}"));
+        }
         if self.spec.api.is_some() {
             return remedy::within("spec", &["replicas", "resources"], setting)
                 .or_else(|| remedy::of_all_pods("spec", setting));
         }
-        let of_job = (setting == "image").then(|| image_of_job(self, cause));
-        (of_job.flatten())
-            .or_else(|| remedy::within("spec", &["probes", "release", "replicas"], setting))
+        remedy::within("spec", &["probes", "release", "replicas"], setting)
             .or_else(|| remedy::of_program("spec", &self.spec.container.extensions, setting))
     }
 
@@ -175,7 +180,7 @@ impl Reconcile for AppService {
 }
 
 /// The field of a migration or of a check, if its Job is blamed for an image of its own.
-fn image_of_job(service: &AppService, cause: &RootCause) -> Option<String> {
+fn job_with_image(service: &AppService, cause: &RootCause) -> Option<String> {
     let image = cause.remedy.as_ref()?.value.as_ref()?;
     let release = service.spec.template.release.as_ref();
     let release = release.filter(|_| cause.object.starts_with("Job/"))?;
@@ -189,7 +194,7 @@ fn image_of_job(service: &AppService, cause: &RootCause) -> Option<String> {
     });
     let mut jobs = migration.chain(checks);
     let (field, _) = jobs.find(|(_, container)| container.image.as_ref() == Some(image))?;
-    Some(format!("spec.release.{field}.image"))
+    Some(format!("spec.release.{field}"))
 }
 
 /// Stored pod templates of the revisions that run, are migrated, get a note about their migration, or

@@ -3,15 +3,17 @@
 //! The operator adds the Pod Security profile `restricted`, spreading over zones and nodes, and a
 //! pause before a pod stops. Meanwhile all nodes stop sending requests to the pod.
 
-use k8s_openapi::api::core::v1::{Container, ContainerPort, EnvVar, PodSpec, PodTemplateSpec};
+use k8s_openapi::api::core::v1::{
+    Container, ContainerPort, EnvVar, PodSpec, PodTemplateSpec, Sysctl,
+};
 use orlop_crds::{
     job::JobContainer,
-    pod::{ContainerOptions, PodExtensions},
+    pod::{ContainerOptions, PodExtensions, RunAs},
 };
 
 use super::{
     api::ShippedApi,
-    build,
+    build, single_instance,
     validate::{ValidatedService, Workload},
 };
 use crate::{
@@ -37,8 +39,10 @@ pub(super) fn template(service: &ValidatedService) -> PodTemplateSpec {
         Workload::Container { image, port } => own_container(&service.spec.container, image, *port),
         Workload::Api(api) => api.container(),
     };
+    let has_clients = main.ports.is_some();
+    let pause = if has_clients { DRAIN_PAUSE_SECS } else { 0 };
     let main = Container {
-        lifecycle: Some(pods::drain_pause()),
+        lifecycle: has_clients.then(pods::drain_pause),
         ..container(service, main)
     };
     let mut program = program(service, service.spec.container.extensions.clone());
@@ -53,7 +57,7 @@ pub(super) fn template(service: &ValidatedService) -> PodTemplateSpec {
             annotation,
         )),
         spec: Some(PodSpec {
-            termination_grace_period_seconds: Some(DRAIN_PAUSE_SECS + stop_secs(service)),
+            termination_grace_period_seconds: Some(pause + stop_secs(service)),
             topology_spread_constraints: Some(pods::spread(&build::selector(
                 &service.name,
                 &service.revision,
@@ -62,15 +66,39 @@ pub(super) fn template(service: &ValidatedService) -> PodTemplateSpec {
         }),
     };
     service.exclusive.guard(&mut template, service.conflict());
+    if let Some(pod) = &mut template.spec {
+        allow_low_ports(pod);
+        if service.spec.container.single_instance {
+            single_instance::guard(&service.name, pod);
+        }
+    }
     template
+}
+
+/// Lets a user other than root listen on a port below 1024. Docker and containerd 2 allow that by themselves,
+/// but other runtimes do not. The setting concerns only the pod's own network, and `restricted` permits it.
+fn allow_low_ports(pod: &mut PodSpec) {
+    let mut ports = pod
+        .containers
+        .iter()
+        .flat_map(|container| &container.ports)
+        .flatten();
+    if ports.any(|port| port.container_port < 1024) {
+        pod.security_context.get_or_insert_default().sysctls = Some(vec![Sysctl {
+            name: "net.ipv4.ip_unprivileged_port_start".to_owned(),
+            value: "0".to_owned(),
+        }]);
+    }
 }
 
 /// A revision that must stop before the next one starts has no phase `Draining`. It finishes its
 /// requests while its pod stops.
 fn stop_secs(service: &ValidatedService) -> i64 {
     let drain = release::signed(service.release.strategy.drain()).as_secs();
-    match service.exclusive.volume() {
-        Some(_) => drain.max(STOP_SECS),
+    let runs_alone = service.exclusive.volume().is_some() || service.spec.container.single_instance;
+    match service.stop_timeout() {
+        Some(declared) => declared.as_secs(),
+        None if runs_alone => drain.max(STOP_SECS),
         None => STOP_SECS,
     }
 }
@@ -89,6 +117,7 @@ pub(super) fn job_template(
         image,
         command,
         args,
+        run_as,
     } = declared;
     let own_image = match &service.workload {
         Workload::Container { image, port: _ } => image,
@@ -104,9 +133,15 @@ pub(super) fn job_template(
     let of_service = &service.spec.container.extensions;
     // A migration may reach its database through a sidecar.
     let (volumes, sidecars) = volumes::without_claims(of_service);
+    // Another image may have other users.
+    let inherited = image
+        .as_ref()
+        .map_or(of_service.run_as, |_| RunAs::default());
     let extensions = PodExtensions {
-        // Another image may have other users.
-        run_as_user: of_service.run_as_user.filter(|_| image.is_none()),
+        run_as: RunAs {
+            user: run_as.user.or(inherited.user),
+            group: run_as.group.or(inherited.group),
+        },
         volumes,
         init_containers: Vec::new(),
         sidecars,
@@ -159,7 +194,7 @@ fn container(service: &ValidatedService, main: Container) -> Container {
     }
 }
 
-fn own_container(options: &ContainerOptions, image: &str, port: i32) -> Container {
+fn own_container(options: &ContainerOptions, image: &str, port: Option<i32>) -> Container {
     let ContainerOptions {
         command,
         args,
@@ -167,6 +202,8 @@ fn own_container(options: &ContainerOptions, image: &str, port: i32) -> Containe
         protocol: _,
         ports,
         expose: _,
+        stop_timeout: _,
+        single_instance: _,
         extensions: _,
     } = options;
     let container_port = |name: String, port: i32| ContainerPort {
@@ -176,19 +213,23 @@ fn own_container(options: &ContainerOptions, image: &str, port: i32) -> Containe
         ..ContainerPort::default()
     };
     // The API does not allow a port twice.
-    let further = ports.iter().filter(|it| it.port != port);
+    let further = ports.iter().filter(|further| Some(further.port) != port);
     let further = further.map(|it| container_port(it.name.clone(), it.port));
-    let main = container_port(build::port_name(), port);
+    let main = port.map(|port| container_port(build::port_name(), port));
     let container = Container {
         image: Some(image.to_owned()),
         command: non_empty(command.clone()),
         args: non_empty(args.clone()),
-        ports: Some([main].into_iter().chain(further).collect()),
+        ports: non_empty(main.into_iter().chain(further).collect()),
         security_context: Some(pods::restricted_container()),
         ..pods::container()
     };
     let probes = probes.clone().unwrap_or_default();
-    probes::probed(container, &probes, &build::port_name())
+    probes::probed(
+        container,
+        &probes,
+        port.map(|_| build::port_name()).as_deref(),
+    )
 }
 
 /// Variables and files for all used components.

@@ -15,7 +15,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::apps::v1::Deployment;
 use orlop_crds::{pod::ServiceTemplate, release::ReleasePhase};
 
-use super::validate::ValidatedService;
+use super::{single_instance, validate::ValidatedService};
 use crate::{
     Observed,
     program::revision::Revision,
@@ -33,6 +33,9 @@ pub(super) fn needed(
     observed: &Observed,
 ) -> i32 {
     let template = &service.spec.template;
+    if single_instance::is_restored_by_hold(service, observed) {
+        return template.replicas.unwrap_or(1).min(1);
+    }
     let Some(scale) = &template.scale else {
         let fixed = template.replicas;
         return fixed.unwrap_or(ServiceTemplate::DEFAULT_REPLICAS);

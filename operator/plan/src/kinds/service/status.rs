@@ -5,19 +5,19 @@ mod scaling;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use orlop_crds::{
-    AppService, AppServiceStatus, ConditionType, Reason, RootCause,
+    AppService, AppServiceStatus, ConditionType, Duration, Reason, RootCause,
     app_service::EffectiveService,
     pod::CpuScale,
     release::{ReleasePhase, ReleaseRecord},
 };
 
-use super::{build, checks, job_checks, migration, validate::ValidatedService};
+use super::{build, checks, job_checks, migration, single_instance, validate::ValidatedService};
 use crate::{
     ConditionUpdate, Kind, Notice, NoticeLevel, ObjectName, Observed, Readiness, Reconcile as _,
     diagnosis::{self, Cause},
     kube::labels,
     program::{job, revision::Revision},
-    release::{Decision, Traffic, messages, pods_of},
+    release::{Decision, Start, Traffic, messages, pods_of, ready_replicas},
 };
 
 /// State of a service in one pass.
@@ -59,10 +59,11 @@ impl<'a> View<'a> {
     ) -> Self {
         let size = |revision: &Revision| {
             let name = build::revision_name(&service.name, revision);
-            let status = observed.deployment(&name)?.status.as_ref();
+            let deployment = observed.deployment(&name)?;
+            let status = deployment.status.as_ref();
             Some(Size {
                 replicas: status.and_then(|status| status.replicas).unwrap_or(0),
-                ready: status.and_then(|status| status.ready_replicas).unwrap_or(0),
+                ready: ready_replicas(deployment),
             })
         };
         let scale = service.spec.template.scale.as_ref();
@@ -99,11 +100,15 @@ impl<'a> View<'a> {
             ready_replicas: Some(ready),
             selector: Some(labels::selector_text(&selector)),
             summary: Some(format!("{ready}/{}", self.decision.needed)),
-            endpoint: Some(service.url(&service.name)),
+            endpoint: service.spec.has_port().then(|| service.url(&service.name)),
             effective: Some(EffectiveService {
                 replicas: service.spec.template.fixed_replicas(),
                 scale: service.spec.template.scale.as_ref().map(with_defaults),
-                drain: service.release.strategy.drain(),
+                drain: if service.spec.has_port() {
+                    service.release.strategy.drain()
+                } else {
+                    Duration::from_secs(0)
+                },
                 exclusive_volume: service.exclusive.volume().map(str::to_owned),
             }),
             ..AppServiceStatus::default()
@@ -189,6 +194,7 @@ impl<'a> View<'a> {
             let of_pods =
                 diagnosis::diagnose(observed.deployment(&name), &pods, observed, self.now);
             let of_pods = of_pods.map(|it| service.exclusive.unless_replacing(it, observed));
+            let of_pods = single_instance::wait(service, observed, self.now).or(of_pods);
             let unreachable = checks::unreachable_check(service, observed)
                 .map(|message| Cause::new(Reason::Unreachable, message));
             let in_use = service.exclusive.in_use(observed);
@@ -215,7 +221,10 @@ impl<'a> View<'a> {
 
     fn progress(&self) -> Cause {
         let (reason, message) = if self.phase() == Some(ReleasePhase::Gated) {
-            let message = "it is ready and waits to be promoted";
+            let message = match self.service.policy.start {
+                Start::BeforeGate => "it is ready and waits to be promoted",
+                Start::AfterGate => "it waits to be promoted, and starts then",
+            };
             (Reason::AwaitingPromotion, message.to_owned())
         } else if self.phase() == Some(ReleasePhase::Checking) {
             return self.checks();

@@ -1,12 +1,16 @@
 //! Validation of an AppService.
 
+use jiff::SignedDuration;
 use orlop_crds::{
     AppService, AppServiceSpec,
     pod::{Protocol, ServiceTemplate},
     release::{self, CheckTime, Preview, Release, ReleaseRecord},
 };
 
-use super::api::{self, ShippedApi};
+use super::{
+    api::{self, ShippedApi},
+    single_instance, without_port,
+};
 use crate::{
     Invalid, Kind, Observed, Settings,
     engine::validation::{NAME_CHARS_MAX, bounded, object_name},
@@ -18,7 +22,7 @@ use crate::{
         revision::Revision,
         volumes::{Conflict, ExclusiveClaims, Mounter},
     },
-    release::ReleasePolicy,
+    release::{ReleasePolicy, signed},
 };
 
 /// A validated AppService.
@@ -63,18 +67,26 @@ impl ValidatedService {
             observed,
         );
         let exclusive = ExclusiveClaims::new(&self.mounter(), observed);
-        let policy = self.policy.clone();
+        let mut policy = self.policy.clone();
+        if exclusive.are_shared(&revision, &self.record, observed)
+            || single_instance::is_needed(self, observed)
+        {
+            policy = policy.stopping_old_first();
+            policy.deadline = policy
+                .deadline
+                .saturating_add(self.stop_timeout().unwrap_or_default());
+        }
         Self {
-            policy: if exclusive.are_shared(&revision, &self.record, observed) {
-                policy.stopping_old_first()
-            } else {
-                policy
-            },
             revision,
             configuration,
             exclusive,
+            policy,
             ..self.clone()
         }
+    }
+
+    pub(crate) fn stop_timeout(&self) -> Option<SignedDuration> {
+        self.spec.container.stop_timeout.map(signed)
     }
 
     pub(crate) fn mounter(&self) -> Mounter<'_> {
@@ -86,7 +98,7 @@ impl ValidatedService {
         }
     }
 
-    /// A declared setting that cannot work with a claim for one writer.
+    /// A declared setting that needs two pods at the same time.
     pub(crate) fn conflict(&self) -> Option<Conflict> {
         let (template, strategy) = (&self.spec.template, &self.release.strategy);
         let conflicts = [
@@ -109,7 +121,9 @@ impl ValidatedService {
     /// Port of the Service.
     pub(crate) fn port(&self) -> i32 {
         match &self.workload {
-            Workload::Container { port, .. } if !self.speaks_http() => *port,
+            Workload::Container {
+                port: Some(port), ..
+            } if !self.speaks_http() => *port,
             _ => names::SERVICE_PORT,
         }
     }
@@ -139,7 +153,7 @@ impl ValidatedService {
 #[derive(Clone, Debug)]
 pub(crate) enum Workload {
     /// An image of the user.
-    Container { image: String, port: i32 },
+    Container { image: String, port: Option<i32> },
     /// Orlop's API runtime.
     Api(Box<ShippedApi>),
 }
@@ -157,6 +171,9 @@ pub(super) fn validate(
     api::add_secret_variables(&mut spec);
     check_size(&spec.template)?;
     check_exposed(&spec)?;
+    if !spec.has_port() {
+        without_port::validate(&spec)?;
+    }
     let extensions = &spec.container.extensions;
     let template = &spec.template;
     let scale = template.scale.as_ref();
@@ -171,9 +188,9 @@ pub(super) fn validate(
     let release = spec.template.release.clone().unwrap_or_default();
     let annotations = metadata.annotations.as_ref();
     let command = annotations.and_then(|annotations| annotations.get(release::COMMAND));
-    Ok(ValidatedService {
+    let service = ValidatedService {
         workload: workload(&spec, &name, &namespace, &component, settings)?,
-        policy: policy(&release),
+        policy: policy(&spec, &release),
         release,
         record: object
             .status
@@ -193,7 +210,18 @@ pub(super) fn validate(
         name,
         revision,
         spec,
-    })
+    };
+    if let Some(conflict) = service
+        .conflict()
+        .filter(|_| service.spec.container.single_instance)
+    {
+        let (field, why) = conflict.explained();
+        return Err(Invalid::new(
+            field,
+            format!("{why}, because `singleInstance` is set"),
+        ));
+    }
+    Ok(service)
 }
 
 fn check_exposed(spec: &AppServiceSpec) -> Result<(), Invalid> {
@@ -243,7 +271,10 @@ fn workload(
             }
             Ok(Workload::Container {
                 image: image.clone(),
-                port: bounded("spec.port", spec.port.unwrap_or_default(), 1..=65_535)?,
+                port: spec
+                    .port
+                    .map(|port| bounded("spec.port", port, 1..=65_535))
+                    .transpose()?,
             })
         }
         (None, Some(api)) => {
@@ -257,13 +288,18 @@ fn workload(
     }
 }
 
-fn policy(release: &Release) -> ReleasePolicy {
+fn policy(spec: &AppServiceSpec, release: &Release) -> ReleasePolicy {
     let checks = |time| release.checks.iter().any(|check| check.when() == time);
-    ReleasePolicy::of_service(
+    let policy = ReleasePolicy::of_service(
         &release.strategy,
         checks(CheckTime::BeforeSwitch),
         checks(CheckTime::AfterSwitch),
-    )
+    );
+    if spec.has_port() {
+        policy
+    } else {
+        policy.without_idle_revision()
+    }
 }
 
 /// Path of the HTTP readiness probe, or else `/`. Every answer shows that the service is reachable,

@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::discovery::v1::{Endpoint, EndpointSlice};
 use orlop_crds::release::ReleasePhase;
 
-use super::{build, checks, validate::ValidatedService};
+use super::{build, checks, validate::ValidatedService, without_port};
 use crate::{
     Observed,
     kube::{labels, pod_status},
@@ -80,9 +80,15 @@ pub(super) fn outcome(
     observed: &Observed,
     selected: Option<&Revision>,
 ) -> Verification {
-    let Some((ReleasePhase::Verifying, _, _, since)) = release::under_way(&service.record) else {
+    let Some((ReleasePhase::Verifying, _, new, since)) = release::under_way(&service.record) else {
         return Verification::Pending;
     };
+    let deployment = observed.deployment(&build::revision_name(&service.name, &new));
+    let spec = deployment.and_then(|deployment| deployment.spec.as_ref());
+    if spec.is_some_and(|spec| without_port::applies_to(&spec.template)) {
+        // Nothing could answer, and the revision was ready before the switch.
+        return Verification::Answered;
+    }
     if !selected.is_some_and(|revision| leads_only_to(service, observed, revision)) {
         return Verification::Failing;
     }

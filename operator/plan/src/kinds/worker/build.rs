@@ -21,9 +21,6 @@ use crate::{
     program::{revision::Revision, revision_template::Template, volumes},
 };
 
-/// Time for which a consumer without a readiness probe must run before it counts as ready. A wrong
-/// configuration ends most programs sooner.
-const UNPROBED_SECS: i32 = 5;
 /// Time for a worker to disconnect and to exit after its jobs have ended or were returned.
 const STOP_SECS: u64 = 10;
 
@@ -119,7 +116,7 @@ fn deployment(
                 ..LabelSelector::default()
             },
             strategy: Some(strategy),
-            min_ready_seconds: (!pods::has_readiness_probe(&template.pod)).then_some(UNPROBED_SECS),
+            min_ready_seconds: pods::min_ready_seconds(&template.pod),
             template: template.running_pod(),
             ..DeploymentSpec::default()
         }),

@@ -120,7 +120,7 @@ pub(crate) enum Conflict {
 }
 
 impl Conflict {
-    const fn explained(self) -> (&'static str, &'static str) {
+    pub(crate) const fn explained(self) -> (&'static str, &'static str) {
         match self {
             Self::Replicas => ("spec.replicas", "must be at most 1"),
             Self::Scale => ("spec.scale.max", "must be 1"),

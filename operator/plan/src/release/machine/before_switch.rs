@@ -1,9 +1,9 @@
 //! Phases before the switch, while the old revision serves.
 
-use orlop_crds::release::{HandoverMode, HoldReason, Promotion, ReleasePhase};
+use orlop_crds::release::{HoldReason, Promotion, ReleasePhase};
 
-use super::{CurrentRelease, Gate, StateMachine, Traffic};
-use crate::release::{CheckOutcome, Decision};
+use super::{CurrentRelease, Gate, StateMachine};
+use crate::release::{CheckOutcome, Decision, Start};
 
 impl StateMachine<'_> {
     pub(super) fn before_switch(self, mut release: CurrentRelease) -> Decision {
@@ -112,13 +112,9 @@ impl StateMachine<'_> {
     /// Position of a phase in the order of the phases before the switch.
     fn position(&self, phase: ReleasePhase) -> usize {
         use ReleasePhase::{Checking, Gated, Migrating, Scaling, Starting};
-        let order = match self.policy.traffic {
-            Traffic::Requests | Traffic::Jobs(HandoverMode::Overlap)
-                if !self.policy.stops_old_first =>
-            {
-                [Migrating, Starting, Checking, Gated, Scaling]
-            }
-            _ => [Migrating, Gated, Starting, Checking, Scaling],
+        let order = match self.policy.start {
+            Start::BeforeGate => [Migrating, Starting, Checking, Gated, Scaling],
+            Start::AfterGate => [Migrating, Gated, Starting, Checking, Scaling],
         };
         let position = order.iter().position(|it| *it == phase);
         position.unwrap_or(order.len())

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use orlop_crds::release::{HandoverMode, Promotion, ReleasePhase, ReleaseRecord};
+use orlop_crds::release::{Promotion, ReleasePhase, ReleaseRecord};
 
 use super::{CurrentRelease, MigrationRequest, ReleaseState, StateMachine, Traffic};
 use crate::{
     program::revision::Revision,
-    release::{Decision, state::round_up_to_second},
+    release::{Decision, Start, state::round_up_to_second},
 };
 
 impl StateMachine<'_> {
@@ -80,10 +80,8 @@ impl StateMachine<'_> {
     /// `None` if the new revision must not run yet.
     pub(super) fn new_replicas(&self, release: &CurrentRelease) -> Option<i32> {
         let all = self.desired.replicas;
-        let starts_after_gate = self.policy.stops_old_first
-            || self.policy.traffic == Traffic::Jobs(HandoverMode::Handover);
         if release.phase == ReleasePhase::Migrating
-            || starts_after_gate && release.phase == ReleasePhase::Gated
+            || self.policy.start == Start::AfterGate && release.phase == ReleasePhase::Gated
         {
             return None;
         }

@@ -221,7 +221,7 @@ fn a_promotion_before_the_release_begins_takes_effect() {
     let mut policy = policy();
     policy.gate = Gate::Manual;
     for traffic in [Traffic::Requests, Traffic::Jobs(HandoverMode::Handover)] {
-        policy.traffic = traffic;
+        policy.set_traffic(traffic);
         let (record, cluster) = only_running('a', Faults::NONE);
         let mut desired = desired(policy.clone(), REPLICAS);
         desired.command = Some(format!("promote@{}", revision(DECLARED)));

@@ -170,7 +170,7 @@ fn rollbacks_and_forced_promotions_do_not_wait_for_quota() {
 #[test]
 fn workers_wait_for_quota_after_their_promotion() {
     let mut policy = policy();
-    policy.traffic = Traffic::Jobs(HandoverMode::Handover);
+    policy.set_traffic(Traffic::Jobs(HandoverMode::Handover));
     policy.gate = Gate::After(SignedDuration::from_secs(30));
     let desired = desired(policy, REPLICAS);
     let (mut record, mut cluster) = only_running('a', Faults::NONE);

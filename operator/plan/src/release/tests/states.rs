@@ -9,7 +9,7 @@ use orlop_crds::release::{
 use super::{
     super::{
         BTreeMap, DesiredRelease, Gate, HandoverMode, Migrations, QuotaHeadroom, ReleasePolicy,
-        Revision, RevisionState, Traffic,
+        Revision, RevisionState, Start, Traffic,
     },
     repetitions,
     seed::Dice,
@@ -29,6 +29,7 @@ pub(super) fn policy() -> ReleasePolicy {
     ReleasePolicy {
         traffic: Traffic::Requests,
         gate: Gate::Open,
+        start: Start::BeforeGate,
         preview_replicas: None,
         checks_before: false,
         checks_after: false,
@@ -37,6 +38,12 @@ pub(super) fn policy() -> ReleasePolicy {
         drain: SignedDuration::from_secs(5),
         keep_old: SignedDuration::ZERO,
         stops_old_first: false,
+    }
+}
+
+impl ReleasePolicy {
+    pub(super) fn set_traffic(&mut self, traffic: Traffic) {
+        (self.traffic, self.start) = (traffic, Start::of(traffic));
     }
 }
 
@@ -61,7 +68,7 @@ pub(super) fn policies() -> Vec<ReleasePolicy> {
             })
             .collect();
     };
-    combine(&|policy, n| policy.traffic = traffics[n], 3);
+    combine(&|policy, n| policy.set_traffic(traffics[n]), 3);
     let gates = [Gate::Open, Gate::After(seconds(30)), Gate::Manual];
     combine(&|policy, n| policy.gate = gates[n], 3);
     combine(&|policy, n| policy.preview_replicas = [None, Some(1)][n], 2);

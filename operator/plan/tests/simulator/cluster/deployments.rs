@@ -139,6 +139,7 @@ fn update_status(api: &mut ApiServer, name: &str, quota_exceeded: bool) {
         observed_generation: deployment.metadata.generation,
         replicas: Some(count(pods.len())),
         ready_replicas: Some(count(ready)).filter(|ready| *ready > 0),
+        available_replicas: Some(count(ready)).filter(|ready| *ready > 0),
         updated_replicas: Some(count(updated)),
         conditions: Some(conditions),
         ..DeploymentStatus::default()

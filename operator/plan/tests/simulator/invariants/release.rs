@@ -10,6 +10,7 @@ use orlop_crds::{
 use orlop_plan::{Kind, Object, ObjectName, labels};
 
 use super::{AppliedWrite, RuleResult, declared_replicas, observed_ready, replicas};
+use crate::api_server::Resource;
 
 /// A release returns from a phase after the switch to one before it only if the pass observed no
 /// ready pod of the new revision.
@@ -178,6 +179,26 @@ pub(super) fn is_replaced(write: &AppliedWrite<'_>, revision: &str) -> bool {
     release.is_some_and(|it| it.from == revision && it.phase == ReleasePhase::Starting)
 }
 
+/// Whether the new revision of the release has the anti-affinity of `singleInstance`.
+pub(super) fn leads_to_single_instance(write: &AppliedWrite<'_>) -> bool {
+    let release = record(write).and_then(|record| record.release.as_ref());
+    let name = release.map(|release| format!("{}-{}", write.pass.name.name, release.to));
+    let stored = name.and_then(|name| {
+        write
+            .api
+            .get(Resource::Of(Kind::ControllerRevision), &name)?
+            .body
+            .object()
+    });
+    stored.is_some_and(|stored| {
+        stored
+            .to_value()
+            .unwrap()
+            .to_string()
+            .contains(r#""topologyKey":"kubernetes.io/os""#)
+    })
+}
+
 /// Whether a new status of an AppService has another active revision.
 pub(super) fn is_inactive(reported: &Object, revision: &str) -> bool {
     let Object::AppService(service) = reported else {
@@ -210,5 +231,11 @@ fn release(write: &AppliedWrite<'_>) -> Release {
 }
 
 pub(super) fn strategy(write: &AppliedWrite<'_>) -> ReleaseStrategy {
-    release(write).strategy
+    let mut strategy = release(write).strategy;
+    // Without a port there are no requests to drain.
+    if service(write).is_some_and(|service| !service.spec.has_port()) {
+        let none = Some(orlop_crds::Duration::from_secs(0));
+        (strategy.drain, strategy.keep_old) = (none, none);
+    }
+    strategy
 }

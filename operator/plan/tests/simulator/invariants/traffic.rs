@@ -187,9 +187,12 @@ impl Traffic {
         if !is_ready || !observed_ready(write.pass, name, revision) {
             return Ok(());
         }
-        // A revision whose volume allows one writer stops before the next one starts.
+        // A revision whose volume allows one writer stops before the next one starts, and so does the
+        // predecessor of a single instance.
         let has_one_writer = target.body.deployment().is_some_and(has_one_writer);
-        if has_one_writer && release::is_replaced(write, revision) {
+        if release::is_replaced(write, revision)
+            && (has_one_writer || release::leads_to_single_instance(write))
+        {
             return Ok(());
         }
         let deployment = target.body.name();
@@ -251,7 +254,7 @@ pub(super) fn prunes_not_all_ready_revisions(
     }
 }
 
-/// Only a Deployment whose volume allows one writer has this strategy.
+/// Only a Deployment with `singleInstance` or a volume for one writer has this strategy.
 fn has_one_writer(deployment: &Deployment) -> bool {
     let strategy = deployment.spec.as_ref().and_then(|it| it.strategy.as_ref());
     strategy.is_some_and(|strategy| strategy.type_.as_deref() == Some("Recreate"))

@@ -1,0 +1,75 @@
+//! Further host names of components, for programs that have a name such as `db` in their code.
+//!
+//! Each is a Service of the type `ExternalName`, which is only an alias in DNS. So connections still go to the
+//! component's own Service, and releases, failovers and NetworkPolicies need not know of the name.
+
+use k8s_openapi::api::core::v1::{Service, ServiceSpec};
+use orlop_crds::{AppPlatformSpec, app_platform::HostName};
+
+use super::validate::ValidatedPlatform;
+use crate::{Invalid, Object, names};
+
+pub(super) fn validate(spec: &AppPlatformSpec, application: &str) -> Result<(), Invalid> {
+    for host in &spec.host_names {
+        let refused = |field: &str, message: String| {
+            Invalid::in_spec(&format!("hostNames[{}].{field}", host.name), &message)
+        };
+        if host.name.starts_with(&format!("{application}-")) {
+            return Err(refused(
+                "name",
+                format!(
+                    "must not start with '{application}-', as the Services of the components do"
+                ),
+            ));
+        }
+        let component = host.component();
+        if !has_service(spec, component) {
+            let message = format!(
+                "must name an API, a service with a `port`, or a data service that is not external, but is '{component}'"
+            );
+            return Err(refused("component", message));
+        }
+    }
+    Ok(())
+}
+
+fn has_service(spec: &AppPlatformSpec, name: &str) -> bool {
+    spec.apis.iter().any(|api| api.name == name)
+        || spec
+            .services
+            .iter()
+            .any(|service| service.name == name && service.port.is_some())
+        || spec
+            .databases
+            .iter()
+            .any(|tier| tier.name == name && tier.spec.external.is_none())
+        || spec
+            .caches
+            .iter()
+            .any(|tier| tier.name == name && tier.spec.external.is_none())
+        || spec
+            .brokers
+            .iter()
+            .any(|tier| tier.name == name && tier.spec.external.is_none())
+}
+
+pub(super) fn objects(platform: &ValidatedPlatform) -> Vec<Object> {
+    let application = &platform.application;
+    let alias = |host: &HostName| {
+        let service = application.object_name(host.component());
+        Object::from(Service {
+            metadata: platform.metadata(host.name.clone()),
+            spec: Some(ServiceSpec {
+                type_: Some("ExternalName".to_owned()),
+                external_name: Some(names::host(
+                    &service,
+                    &application.namespace,
+                    &application.cluster_domain,
+                )),
+                ..ServiceSpec::default()
+            }),
+            status: None,
+        })
+    };
+    platform.spec.host_names.iter().map(alias).collect()
+}
