@@ -168,14 +168,16 @@ impl Facts<'_> {
                 && pod.metadata.deletion_timestamp.is_none()
         });
         let ready = pods.clone().filter(|pod| pod_status::is_ready(pod));
+        let has_port = matches!(subject, Object::AppService(service) if service.spec.has_port());
         match subject.kind() {
-            Kind::AppService => self.requests(subject, ready),
-            Kind::WorkerPool => match revision_in_use(subject, ready) {
+            Kind::AppService if has_port => self.requests(subject, ready),
+            Kind::AppService | Kind::WorkerPool => match revision_in_use(subject, ready) {
                 Some((revision, replicas)) => Users::Worked {
                     declared: declared(subject, &revision),
                     revision,
                     replicas,
                 },
+                None if subject.kind() == Kind::AppService => Users::NotRunning,
                 None => Users::NotWorked,
             },
             Kind::AppPlatform if self.cause.component == EDGE => Users::Edge {

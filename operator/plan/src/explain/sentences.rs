@@ -25,6 +25,8 @@ pub enum Users {
     },
     /// No worker is ready.
     NotWorked,
+    /// No replica of a service without a port is ready.
+    NotRunning,
     /// Pods of a database, a cache or a broker. An external one has none.
     DataService {
         name: String,
@@ -132,6 +134,7 @@ impl fmt::Display for Users {
                 f.write_str("requests through the edge are not answered: it has no ready replica")
             }
             Self::Edge { ready } => write!(f, "the edge has {}", counted(*ready, "ready replica")),
+            Self::NotRunning => f.write_str("no replica is ready, so its work is not done"),
             Self::JobNotDone => f.write_str("the work of the job is not done"),
             Self::NotCreated { name } => write!(
                 f,

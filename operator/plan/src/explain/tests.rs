@@ -124,6 +124,17 @@ fn the_old_revision_is_in_use_only_while_the_service_selects_a_ready_pod_of_it()
 }
 
 #[test]
+fn a_service_without_a_port_is_not_said_to_answer_requests() {
+    let mut shop = Shop::new(Reason::CrashLooping, json!({"activeRevision": "a"}));
+    shop.objects[0]["spec"] = json!({"image": "web"});
+    assert_eq!(shop.explained()[1], Users::NotRunning.to_string());
+    assert_eq!(
+        shop.with_ready_pod("a").explained()[1],
+        "jobs go to 1 ready worker of revision a"
+    );
+}
+
+#[test]
 fn nothing_is_claimed_of_an_object_that_has_another_owner() {
     let mut shop = Shop::new(Reason::NameTaken, json!({"activeRevision": "a"})).with_ready_pod("a");
     shop.objects[1]["metadata"]["labels"] = json!({});

@@ -178,6 +178,10 @@ fn each_loss_is_reported_until_a_user_gives_that_value_up() {
     for _ in 0..2 {
         let old = world.value().unwrap();
         world.delete_secret();
+        assert!(world.settle().is_some());
+        let declared = std::mem::take(&mut world.platform.spec.secrets);
+        assert_eq!(world.settle(), None);
+        world.platform.spec.secrets = declared;
         let cause = world.settle().unwrap();
         assert_eq!((cause.reason, world.value()), (Reason::ConfigMissing, None));
         world.run_fix(cause);

@@ -156,10 +156,8 @@ impl Reconcile for AppPlatform {
 
         // No pod starts without its policies and secrets, or while a host name leads to another application. The
         // edge refers to the components, so it follows them.
-        let (secrets, hosts) = (
-            Secrets::new(platform, observed),
-            host_names::objects(platform),
-        );
+        let secrets = Secrets::new(platform, recorded, observed);
+        let hosts = host_names::objects(platform);
         let policies = isolation.iter().flat_map(|it| &it.policies);
         let first = policies.chain(&secrets.objects).chain(&hosts);
         let mut objects: Vec<_> = first.chain(&declared).cloned().collect();

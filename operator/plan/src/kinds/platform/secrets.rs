@@ -18,7 +18,7 @@ use base64::{
 };
 use k8s_openapi::{ByteString, api::core::v1::Secret};
 use orlop_crds::{
-    AppPlatform, AppPlatformSpec, DeletionPolicy, Fix, Reason, RootCause,
+    AppPlatform, AppPlatformSpec, AppPlatformStatus, DeletionPolicy, Fix, Reason, RootCause,
     app_platform::{GeneratedSecret, SecretEncoding, SecretRecord},
     pod::{PodExtensions, ProgramOptions},
 };
@@ -31,6 +31,9 @@ use crate::{
     program::volumes,
     tier::{Volumes, may_have_data},
 };
+
+/// Removed entries that the status remembers: as many as one change of the spec can remove.
+const REMOVED_MAX: usize = 32;
 
 /// An entry of `secrets`, with what the application has recorded about it.
 #[derive(Clone, Debug)]
@@ -198,7 +201,11 @@ fn claims(platform: &ValidatedPlatform) -> Vec<ObjectName> {
 }
 
 impl Secrets {
-    pub(super) fn new(platform: &ValidatedPlatform, observed: &Observed) -> Self {
+    pub(super) fn new(
+        platform: &ValidatedPlatform,
+        recorded: Option<&AppPlatformStatus>,
+        observed: &Observed,
+    ) -> Self {
         let mut all = Self::default();
         for secret in &platform.secrets {
             let uid = match observed.secret(&secret.object.name) {
@@ -212,6 +219,12 @@ impl Secrets {
             all.records
                 .extend(uid.map(|uid| SecretRecord { name, uid }));
         }
+        // An entry that is removed and added again must not hide a loss.
+        let declared = &platform.spec.secrets;
+        let earlier = recorded.iter().flat_map(|status| &status.secrets);
+        let removed =
+            earlier.filter(|record| declared.iter().all(|secret| secret.name != record.name));
+        all.records.extend(removed.take(REMOVED_MAX).cloned());
         all
     }
 

@@ -229,7 +229,11 @@ impl<'a> View<'a> {
         } else if self.phase() == Some(ReleasePhase::Checking) {
             return self.checks();
         } else if self.has_enough_replicas() {
-            let message = "its replicas are ready, and requests will reach them soon";
+            let message = if self.service.spec.has_port() {
+                "its replicas are ready, and requests will reach them soon"
+            } else {
+                "its replicas are ready, and its revision will be the active one soon"
+            };
             (Reason::Progressing, message.to_owned())
         } else {
             (Reason::Starting, self.replica_count())

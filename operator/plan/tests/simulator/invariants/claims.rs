@@ -95,7 +95,9 @@ fn is_effect(api: &ApiServer, subject: &ObjectName, users: &Users) -> bool {
         | Users::Worked {
             revision, replicas, ..
         } => *replicas > 0 && in_use.iter().filter(|it| *it == revision).count() == *replicas,
-        Users::NotAnswered | Users::NoService | Users::NotWorked => in_use.is_empty(),
+        Users::NotAnswered | Users::NoService | Users::NotWorked | Users::NotRunning => {
+            in_use.is_empty()
+        }
         Users::DataService { ready, .. } => ready_pods(api, subject).count() == *ready,
         Users::Edge { ready } => {
             let pods = ready_pods(api, subject);
@@ -172,8 +174,12 @@ fn revisions_in_use<'a>(api: &'a ApiServer, subject: &'a ObjectName) -> Vec<&'a 
         is_left || owner.is_some_and(|owner| service.body.belongs_to(owner.body.uid()))
     });
     let selector = service.and_then(|service| service.body.selector());
+    let object = owner.and_then(|owner| owner.body.object());
+    let lacks_port =
+        matches!(object, Some(Object::AppService(service)) if !service.spec.has_port());
     let is_reached = |pod: &&Body| {
         subject.kind != Kind::AppService
+            || lacks_port
             || selector
                 .is_some_and(|it| it.iter().all(|(key, value)| pod.label(key) == Some(value)))
     };
