@@ -174,13 +174,12 @@ impl Pods {
         let (name, component) = text
             .split_once('/')
             .map_or((text, None), |(name, component)| (name, Some(component)));
-        let (label, components) = match cluster.named(name).await?.object {
-            AnyObject::AppPlatform(application) => (
-                labels::PART_OF,
-                application.status.unwrap_or_default().components,
-            ),
-            _ => (labels::OWNER_NAME, Vec::new()),
+        let stored = cluster.named(name).await?;
+        let label = match stored.object {
+            AnyObject::AppPlatform(_) => labels::PART_OF,
+            _ => labels::OWNER_NAME,
         };
+        let components = stored.report().components;
         let known: Vec<_> = components.iter().map(|known| known.name.as_str()).collect();
         if let Some(unknown) = component.filter(|component| !known.contains(component)) {
             let known = if known.is_empty() {
