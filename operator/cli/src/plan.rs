@@ -16,6 +16,7 @@ mod forecast;
 mod namespace;
 mod others;
 mod read;
+mod secrets;
 #[cfg(test)]
 mod tests;
 mod text;

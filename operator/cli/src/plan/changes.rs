@@ -18,6 +18,7 @@ use super::{
     forecast::{self, Forecasts, Progress},
     namespace::{self, Namespace, label},
     read::UNREAD,
+    secrets,
 };
 use crate::manifest::LAST_APPLIED;
 
@@ -446,11 +447,9 @@ impl Comparison<'_> {
         let Some(object) = self.after.object() else {
             return warnings;
         };
-        warnings.extend(broker::new_group(
-            object,
-            self.observed,
-            &self.forecasts.with.namespace,
-        ));
+        let forecast = &self.forecasts.with.namespace;
+        warnings.extend(broker::new_group(object, self.observed, forecast));
+        warnings.extend(secrets::renamed(self.before.object(), object));
         warnings.extend(cache::less_memory(self.before.object(), object));
         let cause = object.status().and_then(CommonStatus::cause);
         let cause = cause.filter(|cause| CERTAIN.contains(&cause.reason));

@@ -69,7 +69,8 @@ fn section(spec: &Value, report: &Report, problem: &Problem) -> String {
             name.and_then(|name| component(spec, name))
         }
         ("AppPlatform", None) if problem.component == "edge" => Some("spec.edge".to_owned()),
-        ("AppPlatform", None) => component(spec, &problem.component),
+        ("AppPlatform", None) => component(spec, &problem.component)
+            .or_else(|| (problem.component == "secrets").then(|| "spec.secrets".to_owned())),
         _ => None,
     };
     path.unwrap_or_else(|| "spec".to_owned())

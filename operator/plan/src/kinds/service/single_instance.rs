@@ -15,7 +15,7 @@ use super::{build, validate::ValidatedService};
 use crate::{
     Observed,
     diagnosis::{self, Cause},
-    kube::labels,
+    kube::{labels, metadata::label},
     program::revision_template::Template,
 };
 
@@ -92,7 +92,10 @@ pub(super) fn wait(
     observed: &Observed,
     now: Timestamp,
 ) -> Option<Cause> {
-    let mut pods = observed.pods.iter();
+    let mut pods = observed
+        .pods
+        .iter()
+        .filter(|pod| label(&pod.metadata, labels::REVISION).is_some());
     let stopping = pods.find(|pod| pod.metadata.deletion_timestamp.is_some());
     let stopping = stopping.filter(|_| is_needed(service, observed))?;
     let waits = || {
