@@ -3,9 +3,9 @@
 use std::{collections::BTreeMap, convert::Infallible, time::Duration};
 
 use anyhow::{Result, ensure};
-use orlop_contract::postgres::{NodeStatus, Role};
+use orlop_contract::postgres::{NodeStatus, Role, USER};
 use tokio::time::{Instant, sleep, timeout};
-use tokio_postgres::Client;
+use tokio_postgres::{Client, types::Type};
 
 use super::{
     Node, archive, patroni,
@@ -37,7 +37,8 @@ const QUERY: &str = "select
     case when not pg_is_in_recovery() then (
         select json_object_agg(application_name, greatest(pg_current_wal_lsn() - replay_lsn, 0))
         from pg_stat_replication where replay_lsn is not null)::text end,
-    (select min(backup_streamed * 10 / nullif(backup_total, 0)) * 10 from pg_stat_progress_basebackup)";
+    (select min(backup_streamed * 10 / nullif(backup_total, 0)) * 10 from pg_stat_progress_basebackup),
+    (select rolpassword from pg_authid where rolname = $1)";
 
 /// One answer of PostgreSQL.
 #[derive(Default)]
@@ -50,13 +51,15 @@ struct Reading {
     is_caught_up: bool,
     lag_bytes: BTreeMap<String, u64>,
     copy_percent: Option<u8>,
+    /// The salted hash of the clients' password.
+    password_hash: Option<String>,
 }
 
 #[derive(Default)]
 struct Monitor {
     client: Option<Client>,
     /// `None` until this process has set up the database.
-    set_up: Option<setup::Done>,
+    set_up: Option<setup::Stored>,
     /// The timeline for which the volume records this node as the primary.
     recorded: Option<u32>,
     /// Whether the standby has caught up since it started or was last detached for too long.
@@ -81,7 +84,7 @@ pub(super) async fn run(node: &Node) -> Result<Infallible> {
         };
         monitor.record_writer(node, &reading);
         let is_ready = match reading.role {
-            Role::Primary => monitor.set_up(node).await,
+            Role::Primary => monitor.set_up(node, &reading).await,
             _ => monitor.follow(node, &reading).await,
         };
         let is_down = reading.role == Role::Down;
@@ -107,7 +110,9 @@ impl Monitor {
             Some(client) => client,
             None => self.client.insert(sql::local("postgres").await?),
         };
-        let row = client.query_typed_one(QUERY, &[]).await?;
+        let row = client
+            .query_typed_one(QUERY, &[(&USER, Type::NAME)])
+            .await?;
         let behind: Option<i64> = row.try_get(4)?;
         let timeline: Option<&str> = row.try_get(2)?;
         let lags: Option<&str> = row.try_get(5)?;
@@ -126,6 +131,7 @@ impl Monitor {
                 .try_get::<_, Option<i64>>(6)?
                 .map(u8::try_from)
                 .transpose()?,
+            password_hash: row.try_get(7)?,
         })
     }
 
@@ -143,14 +149,15 @@ impl Monitor {
     }
 
     /// Returns whether the primary is ready for clients.
-    async fn set_up(&mut self, node: &Node) -> bool {
+    async fn set_up(&mut self, node: &Node, reading: &Reading) -> bool {
         (self.detached, self.stuck) = (None, None);
         let attempt = async {
             let passwords = Passwords::read()?;
             match (&self.client, &mut self.set_up) {
                 (None, _) => (),
-                (Some(client), Some(done)) if done.passwords == passwords => {
-                    done.keep_password(client).await?;
+                (Some(client), Some(stored)) if stored.passwords == passwords => {
+                    let found = reading.password_hash.as_deref();
+                    stored.keep_password(client, found).await?;
                 }
                 (Some(client), set_up) => {
                     *set_up = Some(setup::run(node, client, passwords).await?);

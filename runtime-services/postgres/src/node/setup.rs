@@ -39,18 +39,22 @@ impl Passwords {
 }
 
 /// What a finished setup has stored in the database.
-pub(super) struct Done {
+pub(super) struct Stored {
     pub(super) passwords: Passwords,
     /// The salted hash of the clients' password.
     hash: String,
 }
 
-impl Done {
+impl Stored {
     /// PostgreSQL lets each role change its own password, for example in a migration that was written for another
     /// server. The database would then be ready and refuse its binding, so the password is set again.
-    pub(super) async fn keep_password(&mut self, client: &Client) -> Result<()> {
-        let stored = client.query_typed_one(&find_hash(USER), &[]).await?;
-        if stored.try_get::<_, Option<&str>>(0)? != Some(&self.hash) {
+    /// `found` is the hash that the database has now.
+    pub(super) async fn keep_password(
+        &mut self,
+        client: &Client,
+        found: Option<&str>,
+    ) -> Result<()> {
+        if found != Some(&self.hash) {
             self.hash = role(client, USER, "login", &self.passwords.user).await?;
             tracing::info!(
                 "a client or another node had set the clients' password, so that of the binding was set again"
@@ -62,7 +66,7 @@ impl Done {
 
 /// Runs on the primary. The clients' role owns their database and has no other rights, except to
 /// name restore points.
-pub(super) async fn run(node: &Node, client: &Client, passwords: Passwords) -> Result<Done> {
+pub(super) async fn run(node: &Node, client: &Client, passwords: Passwords) -> Result<Stored> {
     keep_session_defaults(client, "postgres").await?;
     let hash = role(client, USER, "login", &passwords.user).await?;
     database(node, client).await?;
@@ -92,7 +96,7 @@ pub(super) async fn run(node: &Node, client: &Client, passwords: Passwords) -> R
             created => created?,
         }
     }
-    Ok(Done { passwords, hash })
+    Ok(Stored { passwords, hash })
 }
 
 /// Creates the clients' database with the declared locale. An existing one keeps its own.
@@ -142,13 +146,9 @@ async fn keep_session_defaults(client: &Client, role: &str) -> Result<()> {
     Ok(client.batch_execute(&statements.concat()).await?)
 }
 
-fn find_hash(role: &str) -> String {
-    format!("select rolpassword from pg_authid where rolname = '{role}'")
-}
-
 /// Creates or changes a role, and returns the hash of its password as the same transaction has read it.
 async fn role(client: &Client, name: &str, rights: &str, password: &str) -> Result<String> {
-    let find = find_hash(name);
+    let find = format!("select rolpassword from pg_authid where rolname = '{name}'");
     let exists = !client.query_typed(&find, &[]).await?.is_empty();
     let verb = if exists { "alter" } else { "create" };
     let password = sql::literal(password);
