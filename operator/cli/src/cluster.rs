@@ -23,7 +23,8 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// Most objects of one kind that are listed.
 pub(crate) const LIST_LIMIT: u32 = 5000;
 /// Most failed reads in a row, twice a second: half a minute, in which an API server can restart.
-pub(crate) const FAILED_READS_MAX: u32 = 60;
+const FAILED_READS_MAX: u32 = 60;
+const READ_INTERVAL: Duration = Duration::from_millis(500);
 
 const NO_CLUSTER: &str = "failed to find a cluster: name one with --kubeconfig and --context";
 
@@ -190,8 +191,20 @@ pub(crate) fn lacks_kind(kind: &str, error: &kube::Error) -> bool {
     is_refused && (AnyObject::TASKS.contains(&kind) || kind == "EnvironmentNamespace")
 }
 
+/// Reads something again after a pause. A restart of the API server does not end a wait.
+pub(crate) async fn read_again<T>(read: impl AsyncFn() -> anyhow::Result<T>) -> anyhow::Result<T> {
+    let mut failures = 0;
+    loop {
+        tokio::time::sleep(READ_INTERVAL).await;
+        match read().await {
+            Err(error) if !is_permanent(&error) && failures < FAILED_READS_MAX => failures += 1,
+            result => return result,
+        }
+    }
+}
+
 /// Whether another read fails as well: the object is gone, or the user may not read it.
-pub(crate) fn is_permanent(error: &anyhow::Error) -> bool {
+fn is_permanent(error: &anyhow::Error) -> bool {
     match error.downcast_ref::<kube::Error>() {
         Some(kube::Error::Api(status)) => (400..500).contains(&status.code) && status.code != 429,
         Some(_) => false,

@@ -14,14 +14,12 @@ use crate::{
     Failure,
     apply::FIELD_MANAGER,
     args::{self, Connection, Format},
-    cluster::{self, Cluster, FAILED_READS_MAX},
+    cluster::{self, Cluster},
     output,
     terminal::{Cell, Level, Style, printable},
 };
 
 const KIND: &str = "AppPlatform";
-/// Pause between two reads of the application.
-const INTERVAL: Duration = Duration::from_millis(500);
 /// Longest wait for the operator to create the Job. It covers a change of the leader.
 const ANSWER_TIMEOUT: Duration = Duration::from_mins(1);
 /// Longest wait for the status of a Job that the operator may have created already. It makes a pass
@@ -273,16 +271,7 @@ impl Application {
 
     /// Reads the application again after a pause. A restart of the API server does not end a wait.
     async fn next(name: &str, cluster: &Cluster) -> anyhow::Result<Self> {
-        let mut failures = 0;
-        loop {
-            tokio::time::sleep(INTERVAL).await;
-            match Self::read(name, cluster).await {
-                Err(error) if !cluster::is_permanent(&error) && failures < FAILED_READS_MAX => {
-                    failures += 1;
-                }
-                result => return result,
-            }
-        }
+        cluster::read_again(async || Self::read(name, cluster).await).await
     }
 
     fn check_job(&self, job: &str) -> Result<(), Failure> {

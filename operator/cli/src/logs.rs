@@ -9,7 +9,6 @@ mod container;
 use std::{
     collections::{BTreeMap, BTreeSet},
     io::ErrorKind,
-    time::Duration,
 };
 
 use anyhow::{Context as _, ensure};
@@ -23,14 +22,12 @@ use self::container::ContainerLog;
 use crate::{
     Failure,
     args::Connection,
-    cluster::{Cluster, FAILED_READS_MAX},
+    cluster::{Cluster, read_again},
     forward,
     object::AnyObject,
     output,
 };
 
-/// Pause between two lists of the pods.
-const INTERVAL: Duration = Duration::from_secs(1);
 /// Each followed container needs a connection, and macOS allows a program 256 open files by default.
 const FOLLOWED_MAX: usize = 200;
 /// Earlier lines are sorted in memory.
@@ -145,10 +142,19 @@ async fn follow(
     cluster: &Cluster,
 ) -> anyhow::Result<()> {
     let mut idle: BTreeMap<_, _> = earlier.into_iter().map(|log| (log.key(), log)).collect();
-    let (mut open, mut requests) = (BTreeSet::new(), JoinSet::new());
+    let (mut open, mut requests) = (
+        BTreeSet::new(),
+        JoinSet::<anyhow::Result<ContainerLog>>::new(),
+    );
     loop {
+        let listed = read_again(async || pods.logs(cluster).await).await?;
+        while let Some(ended) = requests.try_join_next() {
+            let log = ended.context("failed to follow a log")??;
+            open.remove(&log.key());
+            idle.insert(log.key(), log);
+        }
         let mut known = std::mem::take(&mut idle);
-        for mut log in pods.logs_with_retries(cluster).await? {
+        for mut log in listed {
             log.continue_after(known.remove(&log.key()));
             if log.is_complete() {
                 idle.insert(log.key(), log);
@@ -159,12 +165,6 @@ async fn follow(
                 );
                 requests.spawn(log.follow(cluster.clone(), timestamps));
             }
-        }
-        tokio::time::sleep(INTERVAL).await;
-        while let Some(ended) = requests.try_join_next() {
-            let log = ended.context("failed to follow a log")??;
-            open.remove(&log.key());
-            idle.insert(log.key(), log);
         }
     }
 }
@@ -211,18 +211,5 @@ impl Pods {
             .filter(is_wanted)
             .flat_map(ContainerLog::of_pod)
             .collect())
-    }
-
-    /// A restart of the API server does not end the verb.
-    async fn logs_with_retries(&self, cluster: &Cluster) -> anyhow::Result<Vec<ContainerLog>> {
-        for attempt in 0..FAILED_READS_MAX {
-            match self.logs(cluster).await {
-                Ok(logs) => return Ok(logs),
-                Err(error) if attempt == 0 => Failure::warn(&error),
-                Err(_) => (),
-            }
-            tokio::time::sleep(INTERVAL).await;
-        }
-        self.logs(cluster).await
     }
 }

@@ -1,7 +1,5 @@
 //! The object of a known kind that a verb shows, changes or waits for.
 
-use std::time::Duration;
-
 use anyhow::{Context as _, anyhow};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::{Patch, PatchParams};
@@ -15,13 +13,10 @@ use serde_json::{Value, json};
 use crate::{
     Failure,
     apply::FIELD_MANAGER,
-    cluster::{Cluster, FAILED_READS_MAX, is_permanent},
+    cluster::{Cluster, read_again},
     object::{AnyObject, StoredObject},
     report::Report,
 };
-
-/// Pause between two reads of an object.
-const REFRESH: Duration = Duration::from_millis(500);
 
 /// An object, as the operator reported it last.
 pub(crate) struct Target<K: TargetKind> {
@@ -131,21 +126,13 @@ impl<K: TargetKind> Target<K> {
 
     /// Reads the object again after a pause. A restart of the API server does not end a wait.
     pub(crate) async fn next(&self, cluster: &Cluster) -> anyhow::Result<Self> {
-        let mut failed_reads = 0;
-        loop {
-            tokio::time::sleep(REFRESH).await;
-            failed_reads += 1;
-            match cluster.get(K::KIND, self.name(), cluster.namespace()).await {
-                Ok(object) => {
-                    let target = object.as_ref().and_then(K::target);
-                    return target.with_context(|| format!("{} was deleted", self.title()));
-                }
-                Err(error) if failed_reads >= FAILED_READS_MAX || is_permanent(&error) => {
-                    return Err(error);
-                }
-                Err(_) => (),
-            }
-        }
+        let object =
+            read_again(async || cluster.get(K::KIND, self.name(), cluster.namespace()).await)
+                .await?;
+        object
+            .as_ref()
+            .and_then(K::target)
+            .with_context(|| format!("{} was deleted", self.title()))
     }
 
     /// Sets an annotation that asks the operator for an action.

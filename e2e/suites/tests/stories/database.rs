@@ -4,7 +4,7 @@ use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt as _;
 use orlop_suites::{
-    Cluster, WAIT_MAX,
+    WAIT_MAX,
     database::{self, Database},
     eventually, eventually_intact, fixture, in_namespace, wait_for_reason, with,
 };
@@ -79,9 +79,7 @@ async fn a_wrong_storage_class_is_corrected_by_the_command_in_the_status() -> Re
             .nth(1)
             .and_then(|it| it.split('`').next());
         let command = command.context("the message has no command")?;
-        let arguments = command.split(' ').chain(["--namespace", namespace.name()]);
-        let cluster = Cluster::connect().await?;
-        cluster.kubectl(&arguments.collect::<Vec<_>>()).await?;
+        namespace.kubectl(command).await?;
 
         let tier = DataTier::start(namespace, manifest).await?;
         write_rows(&tier).await?;

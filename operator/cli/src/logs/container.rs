@@ -7,9 +7,10 @@ use futures::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use kube::{Api, ResourceExt as _, api::LogParams};
+use tokio::time::timeout;
 
 use super::is_output_closed;
-use crate::{Failure, cluster::Cluster, output, terminal::printable};
+use crate::{Failure, cluster::Cluster, forward::STEP_TIMEOUT, output, terminal::printable};
 
 /// A longer line is shown in pieces.
 const LINE_BYTES_MAX: u64 = 1 << 20;
@@ -29,6 +30,8 @@ pub(super) struct ContainerLog {
 struct Progress {
     /// Time of the newest line that was read.
     last: Option<Timestamp>,
+    /// Limit of the earlier lines, until a request with it has succeeded.
+    tail: Option<i64>,
     /// ID of the run that was read to its end.
     complete_run: Option<String>,
     /// Whether the last request has failed, so that the user already has a warning.
@@ -95,6 +98,7 @@ impl ContainerLog {
         let parameters = LogParams {
             follow: true,
             since_time,
+            tail_lines: self.progress.tail.filter(|_| since_time.is_none()),
             ..LogParams::default()
         };
         let result = self
@@ -126,13 +130,16 @@ impl ContainerLog {
             Api::<Pod>::namespaced(cluster.client(), cluster.namespace()),
             self.pod.clone(),
         );
-        let read = match pods.log_stream(&pod, &parameters).await {
-            Ok(body) => self.read_lines(body, show).await,
+        self.progress.tail = parameters.tail_lines;
+        let read = match timeout(STEP_TIMEOUT, pods.log_stream(&pod, &parameters)).await {
+            Ok(Ok(body)) => self.read_lines(body, show).await,
             // The pod was deleted after it was listed.
-            Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-            Err(error) => Err(error.into()),
+            Ok(Err(kube::Error::Api(status))) if status.code == 404 => Ok(()),
+            Ok(Err(error)) => Err(error.into()),
+            Err(late) => Err(late.into()),
         };
         read.with_context(|| format!("failed to read the log of {}", self.origin))?;
+        self.progress.tail = None;
         self.progress.complete_run.clone_from(&self.ended_run);
         Ok(())
     }

@@ -1,8 +1,6 @@
 //! `orlop release status`: shows the revision in use, the phase of the release, what it waits for,
 //! and the next step.
 
-use std::time::Duration;
-
 use jiff::Timestamp;
 use orlop_crds::release::{
     CommandOutcome, CommandStatus, Hold, Promotion, ReleasePhase, ReleaseRecord, ReleaseStatus,
@@ -12,14 +10,11 @@ use serde::Serialize;
 use super::target::{self, ReleaseTarget};
 use crate::{
     Failure, args,
-    cluster::{Cluster, FAILED_READS_MAX, is_permanent},
+    cluster::{Cluster, read_again},
     output,
     status::age,
     terminal::{Level, Style, printable},
 };
-
-/// Pause between two reads of a watched release.
-const REFRESH: Duration = Duration::from_millis(500);
 
 pub(super) async fn run(args: &args::ReleaseStatus, cluster: &Cluster) -> Result<(), Failure> {
     let target = target::find(&args.target.name, cluster).await?;
@@ -69,7 +64,6 @@ impl<'a> Stored<'a> {
 async fn watch(mut target: ReleaseTarget, cluster: &Cluster) -> Result<(), Failure> {
     let style = Style::of(&std::io::stdout());
     let mut shown: Option<(ReleaseTarget, Vec<String>)> = None;
-    let mut failed_reads = 0;
     loop {
         let before = shown.as_ref().map(|(target, _)| watched(target));
         if before != Some(watched(&target)) {
@@ -82,19 +76,7 @@ async fn watch(mut target: ReleaseTarget, cluster: &Cluster) -> Result<(), Failu
         if let Some(result) = result(&target) {
             return result;
         }
-        tokio::time::sleep(REFRESH).await;
-        match target.refreshed(cluster).await {
-            Ok(now) => {
-                target = now;
-                failed_reads = 0;
-            }
-            Err(error) => {
-                failed_reads += 1;
-                if failed_reads >= FAILED_READS_MAX || is_permanent(&error) {
-                    return Err(error.into());
-                }
-            }
-        }
+        target = read_again(async || target.refreshed(cluster).await).await?;
     }
 }
 
