@@ -2,6 +2,7 @@
 
 mod job;
 mod secret;
+mod volume;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::CustomResource;
@@ -19,6 +20,7 @@ use crate::{
 
 pub use job::{ConcurrencyPolicy, JobComponent, JobRun, RunPhase};
 pub use secret::{GeneratedSecret, SecretEncoding, SecretRecord};
+pub use volume::SharedVolume;
 
 /// Desired components of the application.
 #[derive(CustomResource, Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -104,6 +106,14 @@ pub struct AppPlatformSpec {
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
     )]
     pub secrets: Vec<GeneratedSecret>,
+
+    /// Volumes that programs mount by `volumes[].shared`. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(
+        length(max = 8),
+        extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
+    )]
+    pub volumes: Vec<SharedVolume>,
 
     /// Further host names of components, such as `db`. They apply to the whole namespace. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -202,7 +212,7 @@ pub struct BrokerComponent {
     pub spec: BrokerTierSpec,
 }
 
-/// Workers of the application. Their broker and the service of their handler are components.
+/// Workers of the application. Their source and the service of their handler are components.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct WorkerComponent {
@@ -218,7 +228,12 @@ pub struct WorkerComponent {
     #[serde(flatten)]
     pub spec: WorkerPoolSpec,
 
-    /// Components that your own consumer connects to beside its broker, as for a service. Default:
+    /// Service whose `release.migrate` must have succeeded before new workers start. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 20), regex(pattern = rules::LABEL))]
+    pub migrated_by: Option<String>,
+
+    /// Components that your own consumer connects to beside its source, as for a service. Default:
     /// none.
     // It comes after `spec`, so that it replaces the field of the same name there.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -307,6 +322,11 @@ pub struct ServiceComponent {
 
     #[serde(flatten)]
     pub template: ServiceTemplate,
+
+    /// Service whose `release.migrate` must have succeeded before a new revision starts. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 20), regex(pattern = rules::LABEL))]
+    pub migrated_by: Option<String>,
 
     /// Components that the service connects to. Their addresses are in the variables `<NAME>_URL`,
     /// and for services and APIs also in `<NAME>_HOST` and `<NAME>_PORT`. The binding of a

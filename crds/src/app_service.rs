@@ -147,7 +147,7 @@ impl AppServiceSpec {
 
 /// Object that a service connects to: exactly one of `service`, `database`, `mongodb`, `cache`, `broker` and
 /// `kafka`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = [{
     "rule": "[has(self.service), has(self.database), has(self.mongodb), has(self.cache), has(self.broker), has(self.kafka)].filter(x, x).size() == 1",
@@ -237,6 +237,9 @@ crate::status! {
     pub struct AppServiceStatus {
         #[serde(flatten)]
         pub record: ReleaseRecord,
+        /// Generation of the spec, once `release.migrate` of its revision has succeeded. Absent until then.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub migrated_generation: Option<i64>,
         /// Number of existing replicas of the active revision.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub replicas: Option<i32>,

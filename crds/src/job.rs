@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::{Duration, pod::RunAs, rules};
 
 /// Container of a Job. It has the environment, the bindings, the ServiceAccount, the resources, the
-/// scheduling and the volumes of the service, but no persistent volumes.
+/// scheduling and the volumes of the service, but no `claim` and no `existingClaim`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct JobContainer {

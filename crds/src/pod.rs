@@ -20,7 +20,7 @@ pub use env::{EnvFrom, EnvVar, FieldReference, KeyReference, ResourceField, Reso
 pub use expose::{Expose, ExposeType, ExposedPort};
 pub use extensions::{FurtherContainer, PodExtensions, RunAs, SidecarProbes};
 pub use probe::{Exec, HttpGet, HttpHeader, Probe, Probes, TcpSocket};
-pub use volume::{AccessMode, Claim, FileSource, Mount, Scratch, Volume};
+pub use volume::{AccessMode, Claim, FileSource, Mount, Scratch, SharedFolder, Volume};
 
 /// Environment, identity and scheduling of a program. Services, APIs, workers and jobs share them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]

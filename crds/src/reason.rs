@@ -248,7 +248,7 @@ impl Reason {
             Self::HandlerFailing => "the service that handles the jobs fails",
             Self::ReleaseHeld => "the declared revision is held back, and another one is in use",
             Self::StatisticsMissing => {
-                "the broker has no recent statistics of the queue, so the number of workers does not change"
+                "there are no recent statistics of the queue, so the number of workers does not change"
             }
             Self::MetricsMissing => {
                 "the CPU usage of the replicas is unknown, so their number does not change"
@@ -342,7 +342,9 @@ impl Reason {
             Self::ReleaseHeld => {
                 "declare another revision, or release this one with `orlop release promote`"
             }
-            Self::StatisticsMissing => "check the broker; the number changes again when it answers",
+            Self::StatisticsMissing => {
+                "check the source of the jobs; the number changes again when it answers"
+            }
             Self::MetricsMissing => {
                 "install metrics-server or check it; the number changes again when it answers"
             }

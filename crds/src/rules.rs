@@ -3,15 +3,18 @@
 //! The API server puts the path of the field before each message. A message about one field starts
 //! with `must`. A message about several fields names them.
 
-use orlop_contract::types;
+mod meanings;
+
 use serde_json::{Value, json};
 
-use crate::{duration, quantity};
+pub use self::meanings::pattern_meaning;
 
 /// RFC 1035 label: Services.
 pub(crate) const LABEL: &str = "^[a-z]([-a-z0-9]*[a-z0-9])?$";
 /// Name of a queue that an application declares itself.
 pub(crate) const QUEUE: &str = "^[-a-zA-Z0-9._:/@+]+$";
+/// Name or prefix of a job library's queue. Braces are a hash tag of Redis.
+pub(crate) const JOB_QUEUE: &str = "^[-a-zA-Z0-9._:/@+{} ]+$";
 /// RFC 1123 label: namespaces.
 pub const NAMESPACE: &str = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
 /// RFC 1123 subdomain: Secrets, ConfigMaps, ServiceAccounts.
@@ -46,6 +49,8 @@ pub(crate) const SCHEDULE: &str = concat!(
 );
 /// Name in the IANA time zone database.
 pub(crate) const TIME_ZONE: &str = "^[A-Za-z][-A-Za-z0-9+_/]*$";
+/// Hours and minutes.
+pub(crate) const TIME_OF_DAY: &str = "^([01]?[0-9]|2[0-3]):[0-5][0-9]$";
 /// Decimal number.
 pub(crate) const DECIMAL: &str = "^-?[0-9]{1,12}([.][0-9]{1,6})?$";
 /// URL path with segments of lowercase letters, digits and dashes.
@@ -406,87 +411,5 @@ pub(crate) fn immutable(field: &str, default: &str, object: &str) -> Value {
             "(has(self.{field}) ? self.{field} : {default}) == (has(oldSelf.{field}) ? oldSelf.{field} : {default})"
         ),
         "message": format!("`{field}` of an existing {object} cannot be changed; create another {object}"),
-    })
-}
-
-/// Describes a pattern of the kinds in words. `None` for a pattern that no kind uses.
-#[must_use]
-pub fn pattern_meaning(pattern: &str) -> Option<&'static str> {
-    Some(match pattern {
-        KEYSPACE_EVENTS => "letters of `notify-keyspace-events`, such as `Ex`",
-        LABEL => {
-            "lowercase letters, digits and dashes, starting with a letter and not ending with a dash"
-        }
-        NAMESPACE => {
-            "lowercase letters, digits and dashes, starting and ending with a letter or digit"
-        }
-        SUBDOMAIN => {
-            "lowercase letters, digits, dashes and dots, each part between dots starting and ending with a letter or digit"
-        }
-        ENV_NAME => "letters, digits and the characters - . _, not starting with a digit or '..'",
-        POD_FIELD => {
-            "a field of the pod such as metadata.name, metadata.labels['app'], spec.nodeName or status.podIP"
-        }
-        DATA_KEY => {
-            "letters, digits, dashes, underscores and dots, and neither '.' nor start with '..'"
-        }
-        IMAGE => "an image reference such as registry.example/shop/web:1.4, without spaces",
-        URL_PATH => "a path that starts with '/', of letters, digits and the characters - . _ ~ /",
-        REQUEST_TARGET => {
-            "a path that starts with '/', with an optional query, such as /health?full=1"
-        }
-        HTTP_ADDRESS => {
-            "an address such as http://prometheus.monitoring:9090, with an optional path"
-        }
-        HTTPS_HOST => {
-            "an address such as https://minio.storage:9000, with https and without a path"
-        }
-        SCHEDULE => {
-            "a cron schedule: minute, hour, day of the month, month and day of the week, such as 30 3 * * *, or @daily"
-        }
-        TIME_ZONE => "the name of a time zone such as Europe/Berlin",
-        orlop_contract::postgres::LOCALE => "C.UTF-8, C, or a language such as de-DE",
-        DECIMAL => "a decimal number such as 0.5",
-        BASE_PATH => {
-            "a path of one or more parts, each '/' with lowercase letters, digits or dashes after it"
-        }
-        HEADER_NAME => "letters and digits, with dashes between them, starting with a letter",
-        HEADER_VALUE => "printable ASCII characters on one line",
-        HEADER_WORD => "letters, digits, dashes, dots and underscores",
-        HOST => "a host name such as shop.example.com or *.example.com",
-        ORIGIN => {
-            "an origin such as https://shop.example.com, http://localhost:5173 or https://*.example.com, or '*'"
-        }
-        ADDRESS_RANGE => "an IP address, or a range of addresses such as 10.0.0.0/8",
-        NETWORK => "Internet, ApiServer, an IP address, or a range such as 203.0.113.0/24",
-        KEY_PREFIX => "letters, digits and the characters - _ . : /",
-        orlop_contract::kafka::NAME => {
-            "letters, digits and the characters - . _, not starting with - or ."
-        }
-        QUEUE => "letters, digits and the characters - . _ : / @ +",
-        types::TYPE_NAME => "letters and digits, starting with an uppercase letter",
-        types::NAME => "letters and digits, starting with a lowercase letter",
-        types::COLUMN_NAME => "lowercase letters, digits and underscores, starting with a letter",
-        types::ENUM_VALUE => {
-            "letters, digits, dots, underscores and dashes, starting with a letter or digit"
-        }
-        types::SIGNS => "visible ASCII characters without spaces",
-        types::FIELD_PATH => "a field, or up to three relations and a field with dots between them",
-        orlop_contract::api::ISSUER_URL => {
-            "an address such as https://login.example.com/realms/shop"
-        }
-        QUALIFIED_NAME => {
-            "a label key: up to 63 letters, digits, '-', '_' and '.', with an optional DNS name and '/' before it"
-        }
-        LABEL_VALUE => {
-            "letters, digits, '-', '_' and '.', starting and ending with a letter or digit"
-        }
-        duration::PATTERN => {
-            "a duration: one to four numbers of up to five digits with unit h, m, s or ms, such as 1h30m or 500ms"
-        }
-        quantity::PATTERN => {
-            "a quantity: a number with an optional unit (m, k, M, G, T, P, Ki, Mi, Gi, Ti, Pi), such as 500m or 128Mi"
-        }
-        _ => return None,
     })
 }

@@ -1,11 +1,17 @@
 //! WorkerPool: workers that take jobs from one queue.
 
+mod scale;
+mod source;
+
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::CustomResource;
-use orlop_contract::kafka;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use self::{
+    scale::{Day, Scale, TimedMinimum},
+    source::{JobLibrary, KafkaSource, PostgresSource, RabbitMqSource, RedisSource, Source},
+};
 use crate::{
     Duration,
     app_service::{Use, UseTarget},
@@ -49,6 +55,10 @@ use crate::{
     {
         "rule": "!has(self.prefetch) || (has(self.handler) && !has(self.source.kafka))",
         "message": "`prefetch` must only be set with `handler` and `source.rabbitmq`"
+    },
+    {
+        "rule": "!has(self.handler) || !(has(self.source.redis) || has(self.source.postgres))",
+        "message": "`handler` must not be set with `source.redis` or `source.postgres`: set `image` with a program that takes the jobs itself"
     },
     {
         "rule": "has(self.handler) || has(self.image)",
@@ -101,7 +111,7 @@ pub struct WorkerPoolSpec {
     pub release: Option<WorkerRelease>,
 
     /// Container image of the workers. Without `handler` it is your own consumer, which connects to
-    /// the broker itself. Default: the worker runtime that Orlop provides.
+    /// the source itself. Default: the worker runtime that Orlop provides.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512), regex(pattern = rules::IMAGE))]
     pub image: Option<String>,
@@ -120,7 +130,7 @@ pub struct WorkerPoolSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub probes: Option<SidecarProbes>,
 
-    /// Objects that your own consumer connects to beside its broker, as for an AppService. Default:
+    /// Objects that your own consumer connects to beside its source, as for an AppService. Default:
     /// none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
@@ -159,7 +169,7 @@ impl WorkerPoolSpec {
         self.prefetch.unwrap_or_else(|| self.concurrency())
     }
 
-    /// The objects to which the workers connect: the broker first, then the handler or `uses`.
+    /// The objects to which the workers connect: the source first, then the handler or `uses`.
     pub fn targets(&self) -> impl Iterator<Item = UseTarget<'_>> {
         let handler = self
             .handler
@@ -187,95 +197,6 @@ impl WorkerPoolSpec {
         let drain = self.drain.or_else(timeout);
         drain.unwrap_or(HttpHandler::DEFAULT_TIMEOUT)
     }
-}
-
-/// Queue or topic of the jobs.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-#[schemars(extend("x-kubernetes-validations" = [{
-    "rule": "has(self.rabbitmq) != has(self.kafka)",
-    "message": "exactly one of `rabbitmq`, `kafka` must be set"
-}]))]
-pub struct Source {
-    /// Queue of a RabbitMQ broker. Exactly one of `rabbitmq` and `kafka` must be set.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub rabbitmq: Option<RabbitMqSource>,
-    /// Topic of a Kafka broker. Exactly one of `rabbitmq` and `kafka` must be set.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub kafka: Option<KafkaSource>,
-}
-
-impl Source {
-    /// Name of the broker. Empty without an engine, which the schema rejects.
-    #[must_use]
-    pub fn broker(&self) -> &str {
-        self.names().0
-    }
-
-    /// Name of the queue or of the topic.
-    #[must_use]
-    pub fn queue(&self) -> &str {
-        self.names().1
-    }
-
-    /// The broker with its engine.
-    #[must_use]
-    pub fn target(&self) -> UseTarget<'_> {
-        match self.kafka {
-            Some(_) => UseTarget::Kafka(self.broker()),
-            None => UseTarget::Broker(self.broker()),
-        }
-    }
-
-    fn names(&self) -> (&str, &str) {
-        match (&self.rabbitmq, &self.kafka) {
-            (Some(source), _) => (&source.broker, &source.queue),
-            (None, Some(source)) => (&source.broker, &source.topic),
-            (None, None) => ("", ""),
-        }
-    }
-}
-
-/// Topic of a Kafka broker.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct KafkaSource {
-    /// Name of the BrokerTier. In an AppPlatform, name of the component.
-    #[schemars(length(min = 1, max = 52), regex(pattern = rules::LABEL))]
-    pub broker: String,
-    /// Name of a topic of this broker. With `handler` it must be declared there.
-    #[schemars(length(min = 1, max = kafka::NAME_CHARS_MAX), regex(pattern = kafka::NAME))]
-    pub topic: String,
-    /// Consumer group, in which Kafka stores the progress. A new group starts at the oldest record.
-    /// Default: the name of the WorkerPool.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(length(min = 1, max = kafka::NAME_CHARS_MAX), regex(pattern = kafka::NAME))]
-    pub group: Option<String>,
-}
-
-impl WorkerPool {
-    /// Its source and its consumer group, if it reads a topic.
-    #[must_use]
-    pub fn kafka_group(&self) -> Option<(&KafkaSource, &str)> {
-        let source = self.spec.source.kafka.as_ref()?;
-        Some((
-            source,
-            source.group.as_ref().or(self.metadata.name.as_ref())?,
-        ))
-    }
-}
-
-/// Queue of a RabbitMQ broker.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct RabbitMqSource {
-    /// Name of the BrokerTier. In an AppPlatform, name of the component.
-    #[schemars(length(min = 1, max = 52), regex(pattern = rules::LABEL))]
-    pub broker: String,
-    /// Name of a queue of this broker. With `handler` it must be declared there. Your own consumer
-    /// can also declare it itself.
-    #[schemars(length(min = 1, max = 255), regex(pattern = rules::QUEUE))]
-    pub queue: String,
 }
 
 /// Program that handles the jobs.
@@ -314,54 +235,6 @@ impl HttpHandler {
     }
 }
 
-/// Scaling by the jobs in the queue.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-#[schemars(extend("x-kubernetes-validations" = [{
-    "rule": "!has(self.min) || self.min <= self.max",
-    "message": "`min` must be less than or equal to `max`"
-}]))]
-pub struct Scale {
-    /// Minimum number of workers. Default: 0.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 0, max = 1000))]
-    pub min: Option<i32>,
-    /// Maximum number of workers.
-    #[schemars(range(min = 1, max = 1000))]
-    pub max: i32,
-    /// Time in which the workers should finish the waiting jobs. Default: 1m.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-kubernetes-validations" = rules::duration_between("1s", "24h")))]
-    pub drain_within: Option<Duration>,
-    /// Duration of one job, until the workers have measured it. Your own consumer is not measured.
-    /// Default: 1s.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-kubernetes-validations" = rules::duration_between("1ms", "10m")))]
-    pub expected_service_time: Option<Duration>,
-}
-
-impl Scale {
-    pub const DEFAULT_MIN: i32 = 0;
-    pub const DEFAULT_DRAIN_WITHIN: Duration = Duration::from_secs(60);
-    pub const DEFAULT_EXPECTED_SERVICE_TIME: Duration = Duration::from_secs(1);
-
-    #[must_use]
-    pub fn min(&self) -> i32 {
-        self.min.unwrap_or(Self::DEFAULT_MIN)
-    }
-
-    #[must_use]
-    pub fn drain_within(&self) -> Duration {
-        self.drain_within.unwrap_or(Self::DEFAULT_DRAIN_WITHIN)
-    }
-
-    #[must_use]
-    pub fn expected_service_time(&self) -> Duration {
-        self.expected_service_time
-            .unwrap_or(Self::DEFAULT_EXPECTED_SERVICE_TIME)
-    }
-}
-
 crate::status! {
     /// Last observed state and recorded decisions.
     pub struct WorkerPoolStatus {
@@ -379,6 +252,9 @@ crate::status! {
         /// Label selector of the active revision's pods, for autoscalers.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub selector: Option<String>,
+        /// A problem with `source.redis` that does not stop the workers, such as a queue that has never appeared.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub warning: Option<String>,
         /// Values in use, including defaults.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub effective: Option<EffectivePool>,

@@ -21,6 +21,10 @@ use crate::{cargo, command, docs, go, storefront, workspace};
 const CARGO_LIMIT: Duration = Duration::from_mins(20);
 const QUICK_LIMIT: Duration = Duration::from_mins(1);
 
+const LUACHECK: packages::Package = ("lua-check", "/usr/bin/luacheck");
+const RUBOCOP: packages::Package = ("rubocop", "/usr/bin/rubocop");
+const SHELLCHECK: packages::Package = ("shellcheck", "/usr/bin/shellcheck");
+
 #[derive(clap::Args)]
 pub(crate) struct Args {
     /// For CI, which compiles the tests with clippy
@@ -47,6 +51,8 @@ pub(crate) fn run(args: &Args) -> anyhow::Result<()> {
     stages.run("layers of the planner", || layers::check(&root));
     stages.run("chart", || chart(&root));
     stages.run("shell scripts", || shell_scripts(&root, &files));
+    stages.run("Lua", || check_with(&root, LUACHECK, files.code(&[".lua"])));
+    stages.run("Ruby", || check_with(&root, RUBOCOP, files.code(&[".rb"])));
     stages.run("workflows", || workflows(&root));
     stages.run("manual", || docs::build(&root).map(drop));
     stages.run("unchecked files", || files.ensure_unchecked_exist());
@@ -95,17 +101,23 @@ fn chart(root: &Path) -> anyhow::Result<()> {
 }
 
 fn shell_scripts(root: &Path, files: &Files<'_>) -> anyhow::Result<()> {
-    const SHELLCHECK: [packages::Package; 1] = [("shellcheck", "/usr/bin/shellcheck")];
-    if let Err(error) = packages::ensure(&SHELLCHECK, Progress::new()) {
+    let is_script = |file: &&str| languages::has_ending(file, &[".sh"]) || file.starts_with(".ci/");
+    check_with(root, SHELLCHECK, files.all().filter(is_script).collect())
+}
+
+/// Runs a linter from Debian.
+fn check_with(root: &Path, linter: packages::Package, files: Vec<&str>) -> anyhow::Result<()> {
+    let (name, program) = linter;
+    if let Err(error) = packages::ensure(&[linter], Progress::new()) {
         // Developers without root may not have it. CI runs as root.
         ensure!(!packages::is_root(), "{error:#}");
-        Progress::new().line(&format!("  shell scripts are not checked: {error:#}"));
+        Progress::new().line(&format!("  {name} does not run: {error:#}"));
         return Ok(());
     }
-    let is_script = |file: &&str| languages::has_ending(file, &[".sh"]) || file.starts_with(".ci/");
-    let scripts = files.all().filter(is_script);
-    let mut shellcheck = Command::new("shellcheck");
-    command::run(shellcheck.args(scripts).current_dir(root), QUICK_LIMIT)
+    command::run(
+        Command::new(program).args(files).current_dir(root),
+        QUICK_LIMIT,
+    )
 }
 
 /// actionlint also runs shellcheck for the commands in workflows.

@@ -46,6 +46,11 @@ pub struct JobComponent {
     #[schemars(length(max = 256), inner(length(max = 4096)))]
     pub args: Vec<String>,
 
+    /// Service whose `release.migrate` must have succeeded before a run starts. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 20), regex(pattern = rules::LABEL))]
+    pub migrated_by: Option<String>,
+
     /// Times at which the job runs, in cron syntax: minute, hour, day of the month, month and day
     /// of the week. For example `30 3 * * *` or `@daily`. Default: the job runs once for each
     /// change of its spec, when the components in `uses` are ready.

@@ -6,13 +6,13 @@ use serde::{Deserialize, Serialize};
 use super::LocalReference;
 use crate::{DeletionPolicy, Quantity, rules};
 
-/// Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim` and
-/// `existingClaim`.
+/// Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim`
+/// and `shared`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = [{
-    "rule": "[has(self.configMap), has(self.secret), has(self.scratch), has(self.claim), has(self.existingClaim)].filter(x, x).size() == 1",
-    "message": "exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim` must be set"
+    "rule": "[has(self.configMap), has(self.secret), has(self.scratch), has(self.claim), has(self.existingClaim), has(self.shared)].filter(x, x).size() == 1",
+    "message": "exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim`, `shared` must be set"
 }]))]
 pub struct Volume {
     /// Name of the volume, unique in the pod.
@@ -38,6 +38,23 @@ pub struct Volume {
     /// Existing PersistentVolumeClaim in the same namespace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub existing_claim: Option<LocalReference>,
+    /// Persistent volume to which several programs, replicas and revisions write at once.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shared: Option<SharedFolder>,
+}
+
+/// Folder of a shared volume.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct SharedFolder {
+    /// Name of a PersistentVolumeClaim. In an AppPlatform, name of one of its `volumes`. A pod can
+    /// share only one that lacks `ReadWriteMany`.
+    #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
+    pub name: String,
+    /// Folder in that volume, which is created if it is missing. Default: the whole volume.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253), regex(pattern = rules::DATA_KEY))]
+    pub folder: Option<String>,
 }
 
 /// ConfigMap or Secret with the content of files.
@@ -75,8 +92,8 @@ pub struct Claim {
     /// Size of the volume. It can grow if the storage class allows it.
     #[schemars(extend("x-kubernetes-validations" = rules::quantity_between("1Mi", "64Ti")))]
     pub size: Quantity,
-    /// How nodes can mount the volume. Without `ReadWriteMany` there can be only one replica, and a
-    /// release stops it before it starts the next revision. Default: `[ReadWriteOnce]`.
+    /// How nodes can mount the volume. Without `ReadWriteMany`, a program's own `claim` allows one
+    /// replica, which a release stops first, and a shared volume keeps its pods on one node. Default: `[ReadWriteOnce]`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 2), extend("x-kubernetes-list-type" = "set"))]
     pub access_modes: Vec<AccessMode>,

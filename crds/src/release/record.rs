@@ -217,6 +217,16 @@ pub struct Hold {
     pub origin: Option<HoldOrigin>,
 }
 
+impl Hold {
+    /// The revision to which the hold has first returned. One with changed values may not be stored yet, but has the
+    /// same pod.
+    pub fn first_instead(&self) -> &str {
+        self.origin
+            .as_ref()
+            .map_or(&self.instead, |origin| &origin.instead)
+    }
+}
+
 /// Revisions at the time of `undo` or `abort`. Their difference is what the user took back.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]

@@ -16,7 +16,7 @@ mod forecast;
 mod namespace;
 mod others;
 mod read;
-mod secrets;
+mod renames;
 #[cfg(test)]
 mod tests;
 mod text;

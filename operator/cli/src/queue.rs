@@ -3,6 +3,7 @@
 mod amqp;
 mod broker;
 mod kafka;
+mod libraries;
 mod list;
 mod management;
 mod message;

@@ -5,7 +5,7 @@ mod notes;
 use anyhow::{Context as _, anyhow};
 use jiff::Timestamp;
 use k8s_openapi::api::batch::v1::JobCondition;
-use orlop_crds::{CommonStatus as _, Reason};
+use orlop_crds::{AppPlatform, CommonStatus as _, Reason};
 use orlop_plan::{Images, Kind, Object, Observed, Reconcile, Reconciler, Settings, Write};
 use serde_json::Value;
 
@@ -76,7 +76,7 @@ fn render(
     settings: &Settings,
 ) -> Result<Vec<Value>, Failure> {
     let created = match declared {
-        Object::AppPlatform(it) => first_writes(it.as_ref(), namespace, settings),
+        Object::AppPlatform(application) => after_migrations(application, namespace, settings),
         Object::AppService(it) => first_writes(it.as_ref(), namespace, settings),
         Object::WorkerPool(it) => first_writes(it.as_ref(), namespace, settings),
         Object::DatabaseTier(it) => first_writes(it.as_ref(), namespace, settings),
@@ -101,6 +101,33 @@ fn render(
         objects.extend(render(&object, namespace, settings)?);
     }
     Ok(objects)
+}
+
+/// The objects of an application when none of them waits for a migration any more.
+fn after_migrations(
+    declared: &AppPlatform,
+    namespace: &Namespace<'_>,
+    settings: &Settings,
+) -> Result<Vec<Object>, Failure> {
+    // This also validates `migratedBy`.
+    let first = first_writes(declared, namespace, settings)?;
+    let mut migrated = declared.clone();
+    let spec = &mut migrated.spec;
+    let services = spec
+        .services
+        .iter_mut()
+        .map(|service| &mut service.migrated_by);
+    let workers = spec.workers.iter_mut().map(|pool| &mut pool.migrated_by);
+    let jobs = spec.jobs.iter_mut().map(|job| &mut job.migrated_by);
+    match services
+        .chain(workers)
+        .chain(jobs)
+        .filter_map(Option::take)
+        .count()
+    {
+        0 => Ok(first),
+        _ => first_writes(&migrated, namespace, settings),
+    }
 }
 
 /// A declared object that can be planned again with the status that its last plan recorded.

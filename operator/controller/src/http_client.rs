@@ -49,13 +49,12 @@ impl Connection {
         credentials: Option<(&str, &str)>,
         authority: Option<&str>,
     ) -> Result<Self, ReadFailure> {
-        let stream = connect(host, port).await?;
-        let failed = |error| ReadFailure::Unreachable(format!("TLS: {error}"));
-        let public = Authorities::public().unwrap_or_else(Authorities::none);
-        let trusted = public.and(authority.unwrap_or_default().as_bytes());
-        // The state of TLS has several kilobytes, which the future of every caller would contain.
-        let handshake = Box::pin(trusted.map_err(failed)?.secure(stream, host));
-        let stream = Box::new(handshake.await.map_err(failed)?);
+        let stream = secure(
+            connect(host, port).await?,
+            host,
+            authority.unwrap_or_default(),
+        )
+        .await?;
         Self::over(stream, host, credentials).await
     }
 
@@ -138,11 +137,25 @@ impl Connection {
     }
 }
 
-async fn connect(host: &str, port: u16) -> Result<TcpStream, ReadFailure> {
+pub(crate) async fn connect(host: &str, port: u16) -> Result<TcpStream, ReadFailure> {
     let stream = TcpStream::connect((host, port)).await;
     stream.map_err(|error| ReadFailure::Unreachable(format!("port {port}: {error}")))
 }
 
-fn unreachable(error: &io::Error) -> ReadFailure {
+/// Starts TLS. `authorities` has certificates in PEM that are trusted beside the public ones.
+pub(crate) async fn secure(
+    stream: TcpStream,
+    host: &str,
+    authorities: &str,
+) -> Result<impl AsyncRead + AsyncWrite + Send + Unpin + use<>, ReadFailure> {
+    let failed = |error| ReadFailure::Unreachable(format!("TLS: {error}"));
+    let public = Authorities::public().unwrap_or_else(Authorities::none);
+    let trusted = public.and(authorities.as_bytes());
+    // The state of TLS has several kilobytes, which the future of every caller would contain.
+    let handshake = Box::pin(trusted.map_err(failed)?.secure(stream, host));
+    Ok(Box::new(handshake.await.map_err(failed)?))
+}
+
+pub(crate) fn unreachable(error: &io::Error) -> ReadFailure {
     ReadFailure::Unreachable(error.to_string())
 }

@@ -23,6 +23,9 @@ use crate::{informers::Queues, key::Reader};
 
 /// How a source is polled.
 pub(crate) trait Poll: Source {
+    /// What one poll leaves to the next one beside its reading, such as a connection.
+    type Kept: Default + Send;
+
     /// Pause between two polls.
     const INTERVAL: Duration;
     const TIMEOUT: Duration;
@@ -39,6 +42,15 @@ pub(crate) trait Poll: Source {
         &self,
         last: Option<Self::Reading>,
     ) -> impl Future<Output = Result<Self::Reading, ReadFailure>> + Send;
+
+    /// Like [`Self::read`], with what the last poll has left.
+    fn read_with(
+        &self,
+        _kept: &mut Self::Kept,
+        last: Option<Self::Reading>,
+    ) -> impl Future<Output = Result<Self::Reading, ReadFailure>> + Send {
+        self.read(last)
+    }
 }
 
 /// The pollers of one type of source.
@@ -216,9 +228,10 @@ fn differs<T: PartialEq>(before: &Snapshot<T>, after: &Snapshot<T>) -> bool {
 
 /// Polls until the task is aborted.
 async fn run<S: Poll>(pollers: Arc<Shared<S>>, source: S, poll_now: Arc<Notify>) {
+    let mut kept = S::Kept::default();
     loop {
         let started = Timestamp::now();
-        let poll = source.read(pollers.last(&source));
+        let poll = source.read_with(&mut kept, pollers.last(&source));
         let result = timeout(S::TIMEOUT, poll).await.unwrap_or_else(|_| {
             let message = format!("no answer within {} s", S::TIMEOUT.as_secs());
             Err(ReadFailure::Unreachable(message))

@@ -56,6 +56,7 @@ pub use self::{
         cache_proxies::CacheProxiesSource,
         checks::{self as check, CheckRequest, ChecksSource},
         denied_port::DeniedPort,
+        job_queues::{self, JobQueuesSource},
         kafka::{KafkaReading, KafkaSource, KafkaTask},
         mongodb::{MongoDbSource, MongoDbTask},
         rabbitmq::{ExternalAccess, RabbitMqSource, RabbitMqTask},

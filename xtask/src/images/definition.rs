@@ -348,6 +348,7 @@ pub(super) mod tests {
                 "orlop-fixture-miniflux",
                 "orlop-fixture-mongodb",
                 "orlop-fixture-page",
+                "orlop-fixture-queues",
                 "orlop-fixture-revision",
                 "orlop-fixture-shop-page",
                 "orlop-kafka",

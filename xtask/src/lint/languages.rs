@@ -75,7 +75,7 @@ impl<'a> Files<'a> {
     }
 
     /// The files to check whose names have one of these endings.
-    fn code(&self, endings: &[&str]) -> Vec<&str> {
+    pub(super) fn code(&self, endings: &[&str]) -> Vec<&str> {
         let checked = self.all.difference(&self.unchecked).map(String::as_str);
         checked.filter(|file| has_ending(file, endings)).collect()
     }

@@ -18,7 +18,7 @@ use super::{
     forecast::{self, Forecasts, Progress},
     namespace::{self, Namespace, label},
     read::UNREAD,
-    secrets,
+    renames,
 };
 use crate::manifest::LAST_APPLIED;
 
@@ -449,7 +449,7 @@ impl Comparison<'_> {
         };
         let forecast = &self.forecasts.with.namespace;
         warnings.extend(broker::new_group(object, self.observed, forecast));
-        warnings.extend(secrets::renamed(self.before.object(), object));
+        warnings.extend(renames::warnings(self.before.object(), object));
         warnings.extend(cache::less_memory(self.before.object(), object));
         let cause = object.status().and_then(CommonStatus::cause);
         let cause = cause.filter(|cause| CERTAIN.contains(&cause.reason));
@@ -483,7 +483,7 @@ fn retry(state: &State<'_>, namespace: &Namespace) -> Option<(String, Value)> {
     let (Object::WorkerPool(pool), Object::BrokerTier(tier)) = (object, broker) else {
         return None;
     };
-    let name = pool.spec.source.queue();
+    let name = &pool.spec.source.queue();
     let retry = tier
         .spec
         .retry_of(name)

@@ -409,7 +409,7 @@ pub(super) fn broker_of<'a>(object: &Object, namespace: &'a Namespace) -> Option
     let Object::WorkerPool(pool) = object else {
         return None;
     };
-    let name = ObjectName::new(Kind::BrokerTier, pool.spec.source.broker());
+    let name = ObjectName::new(Kind::BrokerTier, pool.spec.source.broker()?);
     namespace.objects.get(&name)
 }
 

@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 
 use anyhow::anyhow;
+use futures::future::join_all;
 use serde::Serialize;
 
 use super::{
     broker::{self, Broker, owner},
     kafka,
+    libraries::{self, Pool},
     management::{self, ExistingQueue},
     message::without_dead_suffix,
 };
@@ -24,10 +26,13 @@ pub(super) async fn run(args: &QueueList, cluster: &Cluster) -> Result<(), Failu
     if let Some(app) = &args.app {
         brokers.retain(|broker| broker.name == *app || broker.application.as_ref() == Some(app));
     }
-    if brokers.is_empty() {
+    let pools = libraries::pools(args.app.as_ref(), cluster).await;
+    // The queues of a RabbitMQ need no permission to list pools.
+    let pools = pools.inspect_err(Failure::warn).unwrap_or_default();
+    if brokers.is_empty() && pools.is_empty() {
         let owner = args.app.as_ref().map(|app| format!(" of '{app}'"));
         return Err(Failure::Error(anyhow!(
-            "there is no BrokerTier{} in the namespace {}",
+            "there is no BrokerTier{} in the namespace {}, and no pool on a cache or a database",
             owner.unwrap_or_default(),
             cluster.namespace()
         )));
@@ -41,11 +46,37 @@ pub(super) async fn run(args: &QueueList, cluster: &Cluster) -> Result<(), Failu
         };
         queues.extend(describe(broker, &existing));
     }
+    queues.extend(
+        join_all(pools.iter().map(|pool| of_pool(pool, cluster)))
+            .await
+            .concat(),
+    );
     match args.output {
         Some(format) => output::print_value(&Items { items: &queues }, format)?,
         None => output::print(&table(&queues, Style::of(&std::io::stdout())))?,
     }
     Ok(())
+}
+
+/// A server that does not answer hides no queue of another one.
+async fn of_pool(pool: &Pool, cluster: &Cluster) -> Vec<ListedQueue> {
+    let counts = pool
+        .count(cluster)
+        .await
+        .inspect_err(Failure::warn)
+        .unwrap_or_default();
+    let listed = pool.queues().into_iter().enumerate().map(|(index, queue)| {
+        let count = counts.get(index).filter(|count| count.exists);
+        ListedQueue {
+            broker: pool.tier.clone(),
+            queue,
+            content: QueueContent::Jobs,
+            declared: true,
+            ready: count.map(|count| count.waiting),
+            unacknowledged: count.map(|count| count.running),
+        }
+    });
+    listed.collect()
 }
 
 #[derive(Serialize)]

@@ -33,7 +33,8 @@ fn releases_with_a_pause(objects: &[Value]) -> impl Iterator<Item = String> {
         let mut volumes = spec["template"]["spec"]["volumes"].as_array()?.iter();
         let claim = volumes.find_map(|volume| {
             let claim = volume["persistentVolumeClaim"]["claimName"].as_str()?;
-            is_exclusive(claim, objects).then_some(claim)
+            // Only the claims of shared volumes have a dot.
+            (is_exclusive(claim, objects) && !claim.contains('.')).then_some(claim)
         })?;
         Some(format!(
             "{kind}/{name}: a release stops the old revision before it starts the new one, because \

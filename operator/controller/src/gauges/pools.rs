@@ -22,12 +22,19 @@ impl Collector for PoolGauges {
         let (mut waiting, mut finished) = (Vec::new(), Vec::new());
         for pool in self.informers.store::<WorkerPool>().all() {
             let reader = (Kind::WorkerPool, ObjectKey::of(&pool.metadata));
-            let queue = pool.spec.source.queue();
-            if let Some((count, total)) = counts(&self.pollers.last(&reader), queue) {
-                let labels = labels_of(&*pool, [("queue", queue.to_owned())]);
-                waiting.push((labels.clone(), i64::try_from(count).unwrap_or(i64::MAX)));
-                finished.push((labels, total));
+            let (snapshots, queue) = (self.pollers.last(&reader), pool.spec.source.queue());
+            let labels = |queue: &String| labels_of(&*pool, [("queue", queue.clone())]);
+            let gauge = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
+            if let Some((count, total)) = counts(&snapshots, &queue) {
+                waiting.push((labels(&queue), gauge(count)));
+                finished.push((labels(&queue), total));
             }
+            // Caches and databases do not count finished jobs.
+            let counted = current(snapshots.job_queues.as_ref())
+                .into_iter()
+                .flat_map(|reading| &reading.queues);
+            let existing = counted.filter(|queue| queue.exists);
+            waiting.extend(existing.map(|queue| (labels(&queue.name), gauge(queue.waiting))));
         }
         let help = "Jobs that wait in the queue, or the lag of the consumer group";
         family(&mut encoder, "orlop_pool_waiting_jobs", help, waiting)?;

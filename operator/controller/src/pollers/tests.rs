@@ -48,6 +48,8 @@ impl Source for Counter {
 }
 
 impl Poll for Counter {
+    type Kept = ();
+
     const INTERVAL: Duration = Duration::from_secs(1);
     const TIMEOUT: Duration = Duration::from_secs(3);
 

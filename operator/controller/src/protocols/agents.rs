@@ -22,6 +22,8 @@ use crate::{http_client::Connection, pollers::Poll};
 const DEADLINE: Duration = Duration::from_secs(3);
 
 impl Poll for AgentsSource {
+    type Kept = ();
+
     const INTERVAL: Duration = Duration::from_secs(2);
     const TIMEOUT: Duration = Duration::from_secs(5);
 

@@ -10,6 +10,8 @@ use super::pods;
 use crate::pollers::Poll;
 
 impl Poll for CacheProxiesSource {
+    type Kept = ();
+
     const INTERVAL: Duration = Duration::from_secs(5);
     const TIMEOUT: Duration = Duration::from_secs(2);
     const KEEPS_SNAPSHOT: bool = true;

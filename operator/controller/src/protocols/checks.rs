@@ -26,6 +26,8 @@ const BODY_BYTES: usize = 64 << 10;
 const QUOTE_CHARS: usize = 120;
 
 impl Poll for ChecksSource {
+    type Kept = ();
+
     /// A release waits for the first results.
     const INTERVAL: Duration = Duration::from_millis(250);
     /// Longer than the longest `timeout` that a check may declare.

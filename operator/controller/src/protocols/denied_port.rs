@@ -11,6 +11,8 @@ use crate::pollers::Poll;
 const CONNECT_WITHIN: Duration = Duration::from_secs(2);
 
 impl Poll for DeniedPort {
+    type Kept = ();
+
     const INTERVAL: Duration = Duration::from_secs(10);
     const TIMEOUT: Duration = Duration::from_secs(5);
 

@@ -24,6 +24,8 @@ const CONNECT_DEADLINE: Duration = Duration::from_secs(1);
 const COMMAND_DEADLINE: Duration = Duration::from_secs(12);
 
 impl Poll for KafkaSource {
+    type Kept = ();
+
     const INTERVAL: Duration = Duration::from_secs(1);
     /// The agent asks Kafka several questions, and waits two seconds for one that a lost node got.
     const TIMEOUT: Duration = Duration::from_secs(6);

@@ -7,6 +7,7 @@ mod agents;
 mod cache_proxies;
 mod checks;
 mod denied_port;
+mod job_queues;
 mod kafka;
 mod mongodb;
 mod pods;

@@ -23,6 +23,8 @@ use super::{
 use crate::pollers::Poll;
 
 impl Poll for ReplicatedSource {
+    type Kept = ();
+
     const INTERVAL: Duration = ValkeySource::INTERVAL;
     const TIMEOUT: Duration = ValkeySource::TIMEOUT;
 

@@ -14,6 +14,8 @@ use crate::pollers::Poll;
 const WORKERS_MAX: usize = 16;
 
 impl Poll for WorkersSource {
+    type Kept = ();
+
     const INTERVAL: Duration = Duration::from_secs(2);
     const TIMEOUT: Duration = Duration::from_secs(3);
     /// The source changes with the pods, but the duration of jobs stays known.

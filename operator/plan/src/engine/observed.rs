@@ -11,7 +11,7 @@ use k8s_openapi::api::{
     discovery::v1::EndpointSlice,
 };
 use kube::Resource;
-use orlop_crds::{BrokerTier, CommonStatus, DatabaseTier, Restore};
+use orlop_crds::{BrokerTier, CacheTier, CommonStatus, DatabaseTier, Restore};
 
 use super::{Cluster, Entropy, Surroundings};
 use crate::{
@@ -221,6 +221,10 @@ impl Observed {
     }
 
     pub(crate) fn broker(&self, name: &str) -> Option<&BrokerTier> {
+        named(self.references(), name)
+    }
+
+    pub(crate) fn cache(&self, name: &str) -> Option<&CacheTier> {
         named(self.references(), name)
     }
 

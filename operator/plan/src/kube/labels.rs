@@ -27,8 +27,10 @@ pub const PODS_OWNER: &str = "orlop.dev/pods-owner";
 pub const REVISION: &str = "orlop.dev/revision";
 /// Prefix of a label on pods that can write to a claim. A hash of the claim's name follows.
 pub const WRITER_OF: &str = "orlop.dev/writer-of-";
-/// Label: purpose of a Job and its pods. `migrate`, or `check-` and the name of the check.
+/// Label: purpose of a Job and its pods. `migrate`, or `check-` and the name of the check. A pod of `orlop run` has `run`.
 pub const JOB: &str = "orlop.dev/job";
+/// Annotation of a new AppService: the component for whose migration its first pods wait.
+pub const AWAITED_MIGRATION: &str = "orlop.dev/awaited-migration";
 /// Label of the pod of a broker's Job: name of the BrokerTier. That pod has no labels of an owner.
 pub const TASK_OF: &str = "orlop.dev/task-of";
 /// Annotation of a migration's Job: start time of the release that needs it. A later release of the
@@ -105,6 +107,11 @@ pub const ZONE: &str = "topology.kubernetes.io/zone";
 pub const HOSTNAME: &str = "kubernetes.io/hostname";
 /// Label of the nodes that run the control plane.
 pub const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
+
+/// The label of pods that can write to this claim, whose name may be longer than that of a label.
+pub fn writer_of(claim: &str) -> String {
+    format!("{WRITER_OF}{}", super::stable::fingerprint(&claim.into()))
+}
 
 /// Label selector in the notation of the scale subresource: `key=value,...`.
 pub(crate) fn selector_text(labels: &BTreeMap<String, String>) -> String {

@@ -59,6 +59,11 @@ pub(crate) fn label<'a>(metadata: &'a ObjectMeta, name: &str) -> Option<&'a str>
     metadata.labels.as_ref()?.get(name).map(String::as_str)
 }
 
+/// Value of an object's annotation.
+pub(crate) fn annotation<'a>(metadata: &'a ObjectMeta, name: &str) -> Option<&'a str> {
+    metadata.annotations.as_ref()?.get(name).map(String::as_str)
+}
+
 /// Component and application of an object.
 ///
 /// Pod templates contain both names. They come from the labels, or else from the owner reference

@@ -169,6 +169,13 @@ pub(crate) fn of_api(api: &Api) -> Vec<EnvVar> {
     env
 }
 
+/// The variables that clients of such a data service read, for example `REDIS_URL`.
+pub(crate) fn usual_variables(target: UseTarget<'_>) -> Vec<EnvVar> {
+    DataService::of(target)
+        .map(|(kind, tier)| kind.variables(tier))
+        .unwrap_or_default()
+}
+
 /// Variables with which Orlop's own runtimes connect to a RabbitMQ.
 pub(crate) fn of_rabbitmq(tier: &str) -> Vec<EnvVar> {
     let binding = BindingReference::of(tier).name;
@@ -299,6 +306,18 @@ enum DataService {
 }
 
 impl DataService {
+    /// The kind and the name of a tier.
+    fn of(target: UseTarget<'_>) -> Option<(Self, &str)> {
+        Some(match target {
+            UseTarget::Service(_) => return None,
+            UseTarget::Database(tier) => (Self::Database, tier),
+            UseTarget::MongoDb(tier) => (Self::MongoDb, tier),
+            UseTarget::Cache(tier) => (Self::Cache, tier),
+            UseTarget::Broker(tier) => (Self::Broker, tier),
+            UseTarget::Kafka(tier) => (Self::Kafka, tier),
+        })
+    }
+
     /// Variables that clients of such a data service read.
     fn variables(self, tier: &str) -> Vec<EnvVar> {
         let url = match self {
@@ -319,14 +338,7 @@ impl DataService {
 
 fn bound(uses: &[Use]) -> impl Iterator<Item = Bound<'_>> {
     uses.iter().filter_map(|used| {
-        let (kind, tier) = match used.target()? {
-            UseTarget::Service(_) => return None,
-            UseTarget::Database(tier) => (DataService::Database, tier),
-            UseTarget::MongoDb(tier) => (DataService::MongoDb, tier),
-            UseTarget::Cache(tier) => (DataService::Cache, tier),
-            UseTarget::Broker(tier) => (DataService::Broker, tier),
-            UseTarget::Kafka(tier) => (DataService::Kafka, tier),
-        };
+        let (kind, tier) = DataService::of(used.target()?)?;
         Some(Bound {
             name: &used.name,
             kind,

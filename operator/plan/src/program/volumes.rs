@@ -1,6 +1,7 @@
 //! Volumes of a pod, and the PersistentVolumeClaims that Orlop creates.
 
 pub(crate) mod exclusive;
+pub(crate) mod shared;
 
 use std::collections::BTreeMap;
 
@@ -43,7 +44,8 @@ pub(super) fn volumes<'a>(
             mode: None,
         }])
     };
-    declared.iter().map(move |volume| Volume {
+    let own = declared.iter().filter(|volume| volume.shared.is_none());
+    let own = own.map(move |volume| Volume {
         name: volume_name(&volume.name),
         config_map: volume.config_map.as_ref().map(|of| ConfigMapVolumeSource {
             name: copies.name_of(Kind::ConfigMap, &of.name),
@@ -65,7 +67,8 @@ pub(super) fn volumes<'a>(
             }
         }),
         ..Volume::default()
-    })
+    });
+    own.chain(shared::volumes(declared))
 }
 
 fn empty_dir(scratch: &Scratch) -> EmptyDirVolumeSource {
@@ -92,6 +95,14 @@ pub(super) fn mount(declared: &[spec::Volume], name: &str, path: &str) -> Option
 }
 
 fn mount_of(volume: &spec::Volume, path: &str) -> VolumeMount {
+    if let Some(shared) = &volume.shared {
+        return VolumeMount {
+            name: shared::volume_name(&shared.name),
+            mount_path: path.to_owned(),
+            sub_path: shared.folder.clone(),
+            ..VolumeMount::default()
+        };
+    }
     let source = volume.config_map.as_ref().or(volume.secret.as_ref());
     VolumeMount {
         name: volume_name(&volume.name),
@@ -110,7 +121,9 @@ fn volume_name(declared: &str) -> String {
 
 /// Security context of the pod. Its containers can write to persistent volumes.
 pub(super) fn security(declared: &[spec::Volume]) -> PodSecurityContext {
-    let has_claim = declared.iter().any(|it| claim_name(it, "").is_some());
+    let has_claim = declared
+        .iter()
+        .any(|volume| volume.shared.is_some() || claim_name(volume, "").is_some());
     PodSecurityContext {
         fs_group: has_claim.then_some(FILE_GROUP),
         fs_group_change_policy: has_claim.then(|| "OnRootMismatch".to_owned()),
@@ -118,7 +131,7 @@ pub(super) fn security(declared: &[spec::Volume]) -> PodSecurityContext {
     }
 }
 
-/// Volumes and sidecars for a Job that runs beside the pods: all that need no persistent volume.
+/// Volumes and sidecars for a Job that runs beside the pods: all that need no claim, except a shared one.
 pub(crate) fn without_claims(
     declared: &PodExtensions,
 ) -> (Vec<spec::Volume>, Vec<FurtherContainer>) {
@@ -143,19 +156,24 @@ pub(crate) fn claims(
     owner: &str,
     metadata: impl Fn(String) -> ObjectMeta,
 ) -> Vec<PersistentVolumeClaim> {
-    let own = declared.iter().filter_map(|volume| {
-        let claim = volume.claim.as_ref()?;
-        let mut metadata = metadata(claim_name(volume, owner)?);
-        if claim.deletion() == DeletionPolicy::Keep {
-            metadata.owner_references = None;
-        }
-        Some(PersistentVolumeClaim {
-            metadata,
-            spec: Some(claim_spec(claim)),
-            ..PersistentVolumeClaim::default()
-        })
-    });
-    own.collect()
+    let own = |volume: &spec::Volume| {
+        Some(claim(
+            volume.claim.as_ref()?,
+            metadata(claim_name(volume, owner)?),
+        ))
+    };
+    declared.iter().filter_map(own).collect()
+}
+
+pub(crate) fn claim(declared: &Claim, mut metadata: ObjectMeta) -> PersistentVolumeClaim {
+    if declared.deletion() == DeletionPolicy::Keep {
+        metadata.owner_references = None;
+    }
+    PersistentVolumeClaim {
+        metadata,
+        spec: Some(claim_spec(declared)),
+        ..PersistentVolumeClaim::default()
+    }
 }
 
 /// Removes the fields of claims that do not concern the pods, so that a change of them is no new
@@ -184,7 +202,7 @@ fn claim_spec(claim: &Claim) -> PersistentVolumeClaimSpec {
     }
 }
 
-/// Names of all claims, to read them.
+/// Names of all claims but the shared ones.
 pub(crate) fn claim_names(
     declared: &[spec::Volume],
     owner: &str,

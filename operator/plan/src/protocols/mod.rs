@@ -7,6 +7,7 @@ pub(crate) mod agents;
 pub(crate) mod cache_proxies;
 pub mod checks;
 pub(crate) mod denied_port;
+pub mod job_queues;
 pub(crate) mod kafka;
 pub(crate) mod mongodb;
 pub(crate) mod rabbitmq;
@@ -33,6 +34,7 @@ macro_rules! for_each_protocol {
             cache_proxies { source: CacheProxiesSource, }
             checks { source: ChecksSource, }
             denied_port { source: DeniedPort, }
+            job_queues { source: JobQueuesSource, }
             kafka { source: KafkaSource, command: Kafka(KafkaTask), }
             mongodb { source: MongoDbSource, command: MongoDb(MongoDbTask), statistics: Members, }
             postgres { statistics: Databases, }

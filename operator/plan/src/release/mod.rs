@@ -74,7 +74,7 @@ pub(crate) enum Traffic {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Start {
     BeforeGate,
-    /// They would take work at once, or need the place of the old ones.
+    /// For pods that cannot wait for a promotion: they take work as soon as they run, or the old ones must stop first.
     AfterGate,
 }
 
@@ -140,12 +140,12 @@ impl ReleasePolicy {
     pub(crate) fn stopping_old_first(self) -> Self {
         Self {
             stops_old_first: true,
-            ..self.without_idle_revision()
+            ..self.without_waiting_pods()
         }
     }
 
     /// The policy in which no revision runs while it waits, neither for its promotion nor for an `undo`.
-    pub(crate) fn without_idle_revision(self) -> Self {
+    pub(crate) fn without_waiting_pods(self) -> Self {
         Self {
             start: Start::AfterGate,
             drain: SignedDuration::ZERO,

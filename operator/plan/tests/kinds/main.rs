@@ -20,6 +20,7 @@ mod kept_volumes;
 mod merge;
 mod mongodb;
 mod nginx_config;
+mod one_image;
 mod pass;
 mod platform;
 mod programs;

@@ -223,3 +223,43 @@ fn a_secret_of_the_user_is_used_and_never_written() {
         assert_eq!(world.objects[0], own);
     }
 }
+
+#[test]
+fn an_entry_that_is_added_later_gets_no_new_value_if_the_volumes_are_older_than_the_application() {
+    for (created, is_reported) in [
+        ("2026-01-01T00:00:00Z", true),
+        ("2026-02-01T00:00:00Z", false),
+    ] {
+        let mut world = World::new(&json!({"name": "key"}));
+        world.platform.metadata.creation_timestamp =
+            serde_json::from_value(json!("2026-02-01T00:00:00Z")).unwrap();
+        let metadata = json!({"name": "data-shop-db-0", "creationTimestamp": created});
+        world.add(
+            Kind::PersistentVolumeClaim,
+            json!({"metadata": metadata, "status": {"phase": "Bound"}}),
+        );
+        let declared = std::mem::take(&mut world.platform.spec.secrets);
+        world.settle();
+        world.platform.spec.secrets = declared;
+        assert_eq!(
+            (world.settle().is_some(), world.value().is_none()),
+            (is_reported, is_reported)
+        );
+    }
+}
+
+#[test]
+fn a_secret_that_is_deleted_with_the_previous_application_is_not_lost() {
+    let mut world = World::new(&json!({"name": "key", "deletion": "Delete"}));
+    world.settle();
+    let not_yet_deleted = world
+        .objects
+        .iter()
+        .find(|object| object.kind() == Kind::Secret)
+        .cloned();
+    world.delete_and_apply_again();
+    world.objects.extend(not_yet_deleted);
+    world.settle();
+    world.delete_secret();
+    assert!(world.settle().is_none() && world.value().is_some());
+}

@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, clippy::panic)]
 
 mod configuration;
+mod job_queues;
 mod own_consumers;
 mod release;
 mod simulated_pool;

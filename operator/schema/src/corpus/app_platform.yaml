@@ -157,6 +157,7 @@ spec:
     - {name: scratch, path: /scratch, scratch: {size: 1Gi, memory: true}}
     - {name: data, path: /data, claim: {size: 1Gi, accessModes: [ReadWriteMany], storageClassName: fast, deletion: Keep}}
     - {name: old, path: /old, existingClaim: {name: old}}
+    - {name: media, path: /media, shared: {name: files, folder: media}}
     initContainers: &containers
     - name: first
       image: registry.example/tools:1
@@ -483,6 +484,7 @@ spec:
     - {name: scratch, path: /scratch, scratch: {size: 1Gi, memory: true}}
     - {name: data, path: /data, claim: {size: 1Gi, accessModes: [ReadWriteMany], storageClassName: fast, deletion: Keep}}
     - {name: old, path: /old, existingClaim: {name: old}}
+    - {name: media, path: /media, shared: {name: files, folder: media}}
     initContainers:
     - name: first
       image: registry.example/tools:1
@@ -649,3 +651,22 @@ spec:
       resources: {requests: {memory: 1Gi}, limits: {cpu: 1}}
   - name: archive
     external: {secretName: elsewhere, engine: MongoDB}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: AppPlatform
+metadata: {name: one-image}
+spec:
+  databases: [{name: db, postgres: {}}]
+  caches: [{name: jobs, valkey: {mode: Replicated}}]
+  services:
+  - {name: web, image: shop, port: 80, release: {migrate: {args: [migrate]}}}
+  - {name: scheduler, image: shop, migratedBy: web}
+  workers:
+  - name: library
+    source: {redis: {cache: jobs, library: BullMQ, queues: [mails], database: 1, prefix: '{shop}'}}
+    image: shop
+    migratedBy: web
+    scale: {max: 1000, minimums: [{min: 2, from: '08:00', until: '18:00', days: [Mon, Fri], timeZone: Europe/Berlin}]}
+  - {name: table, source: {postgres: {database: db, query: select count(*) from jobs}}, image: shop}
+  jobs: [{name: report, image: shop, migratedBy: web}]
+  volumes: [{name: files, size: 1Gi, accessModes: [ReadWriteMany], storageClassName: fast, deletion: Keep}]

@@ -44,6 +44,7 @@ spec:
   - {name: scratch, path: /scratch, scratch: {size: 1Gi, memory: true}}
   - {name: data, path: /data, claim: {size: 1Gi, accessModes: [ReadWriteMany], storageClassName: fast, deletion: Keep}}
   - {name: old, path: /old, existingClaim: {name: old}}
+  - {name: media, path: /media, shared: {name: files, folder: media}}
   initContainers:
   - name: first
     image: registry.example/tools:1

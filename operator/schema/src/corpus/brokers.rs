@@ -54,6 +54,17 @@ pub(super) fn own_consumer<'a>(pointer: &str, field: &'a str) -> Vec<Relation<'a
     .into()
 }
 
+/// For a seed with a pool that has a handler at `pointer`.
+pub(super) fn handler<'a>(pointer: &str, field: &'a str) -> Vec<Relation<'a>> {
+    let source = json!({"postgres": {"database": "db", "query": "select 1"}});
+    let edits = vec![(format!("{pointer}/source"), source)];
+    vec![(
+        "a handler for jobs in a database".to_owned(),
+        edits,
+        Some(field),
+    )]
+}
+
 /// For the application whose first pool is an own consumer of a topic.
 pub(super) fn references() -> Vec<Relation<'static>> {
     [

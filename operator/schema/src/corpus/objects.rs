@@ -72,6 +72,7 @@ pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
             relations.extend(of_seed(0, resources("/spec/resources", "spec.resources")));
             relations.extend(of_seed(0, pod_options("/spec", "spec")));
             relations.extend(of_seed(0, tiers::workers()));
+            relations.extend(of_seed(1, brokers::handler("/spec", "spec")));
             relations.extend(of_seed(2, brokers::own_consumer("/spec", "spec")));
             relations.extend(of_seed(0, promotion()));
         }

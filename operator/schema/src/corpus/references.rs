@@ -55,7 +55,10 @@ pub(super) fn is_beyond_components(location: &Location<'_>, value: &Value) -> bo
         .as_str()
         .is_some_and(|text| text.chars().count() > chars_max);
     let is_source = matches!(&*path, "spec.source" | "spec.workers[].source");
-    is_reference && is_too_long || is_source && value.get("kafka").is_some()
+    let is_of_other_engine = ["kafka", "redis", "postgres"]
+        .iter()
+        .any(|engine| value.get(engine).is_some());
+    is_reference && is_too_long || is_source && is_of_other_engine
 }
 
 /// Returns the seed with another value at `location`. If it is a reference, renames its target too.

@@ -37,6 +37,7 @@ spec:
   - {name: scratch, path: /scratch, scratch: {size: 1Gi, memory: true}}
   - {name: data, path: /data, claim: {size: 1Gi, accessModes: [ReadWriteMany], storageClassName: fast, deletion: Keep}}
   - {name: old, path: /old, existingClaim: {name: old}}
+  - {name: media, path: /media, shared: {name: files, folder: media}}
   initContainers:
   - name: first
     image: registry.example/tools:1
@@ -134,3 +135,18 @@ spec:
   source: {rabbitmq: {broker: mq, queue: celery}}
   image: consumer
   probes: {startup: &program {exec: {command: [/bin/check]}}, readiness: *program, liveness: *program}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: WorkerPool
+metadata: {name: library}
+spec:
+  source: {redis: {cache: jobs, library: BullMQ, queues: [mails], database: 1, prefix: '{shop}'}}
+  image: consumer
+  scale: {max: 1000, minimums: [{min: 2, from: '08:00', until: '18:00', days: [Mon, Fri], timeZone: Europe/Berlin}]}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: WorkerPool
+metadata: {name: table}
+spec:
+  source: {postgres: {database: db, query: select count(*) from jobs}}
+  image: consumer

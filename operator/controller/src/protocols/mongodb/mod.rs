@@ -32,6 +32,8 @@ const WAIT_SECS: i32 = 5;
 const COMMAND_DEADLINE: Duration = Duration::from_secs(12);
 
 impl Poll for MongoDbSource {
+    type Kept = ();
+
     const INTERVAL: Duration = Duration::from_secs(2);
     const TIMEOUT: Duration = Duration::from_secs(6);
 

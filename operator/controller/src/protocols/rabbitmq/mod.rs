@@ -43,6 +43,8 @@ const MEMBER_DEADLINE: Duration = Duration::from_secs(20);
 const QUOTED_CHARS_MAX: usize = 300;
 
 impl Poll for RabbitMqSource {
+    type Kept = ();
+
     /// The scaler and the statistics of the broker have the same interval.
     const INTERVAL: Duration = Duration::from_secs(1);
     /// A cluster is read in two steps, and each may wait for a lost node.

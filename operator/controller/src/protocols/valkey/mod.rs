@@ -51,6 +51,8 @@ enum ValkeyError {
 }
 
 impl Poll for ValkeySource {
+    type Kept = ();
+
     /// A Valkey cluster needs longer to detect a lost node.
     const INTERVAL: Duration = Duration::from_secs(1);
     /// Enough for [`nodes::READS_MAX`] reads that all reach [`NODE_DEADLINE`].

@@ -16,6 +16,7 @@ mod failover;
 mod flows;
 mod formation;
 mod helpers;
+mod jobs;
 mod kept_volumes;
 pub mod machine;
 pub mod placement;
@@ -37,6 +38,7 @@ use orlop_crds::{CacheTier, CacheTierStatus, Reason, RootCause, environment::Rul
 
 pub use action::Action;
 pub use cause::CacheCause;
+pub use jobs::primary_pod;
 pub use machine::{Step, is_still_due, step};
 pub use proxy::proxy_selector;
 pub use reading::CacheReading;
@@ -55,7 +57,8 @@ use self::{
     validate::{Hosting, ValidatedCache},
 };
 pub(crate) use self::{
-    conflicts::warning, eviction::set_eviction_defaults, validate::NAME_CHARS_MAX,
+    conflicts::warning, eviction::set_eviction_defaults, jobs::check_for_jobs,
+    validate::NAME_CHARS_MAX,
 };
 use crate::{
     BrokenRule, Invalid, Kind, Needs, ObjectName, Observed, Reconcile, Report, Settings, Sources,

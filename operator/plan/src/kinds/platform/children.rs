@@ -139,6 +139,7 @@ fn service(platform: &ValidatedPlatform, component: &ServiceComponent) -> AppSer
         port,
         container,
         template,
+        migrated_by: _,
         uses,
         routes,
     } = component;
@@ -188,8 +189,19 @@ fn worker(platform: &ValidatedPlatform, component: &WorkerComponent) -> WorkerPo
     let mut spec = component.spec.clone();
     let queue = spec.source.rabbitmq.iter_mut().map(|it| &mut it.broker);
     let topic = spec.source.kafka.iter_mut().map(|it| &mut it.broker);
+    let cache = spec.source.redis.iter_mut().map(|source| &mut source.cache);
+    let database = spec
+        .source
+        .postgres
+        .iter_mut()
+        .map(|source| &mut source.database);
     let handler = spec.handler.iter_mut().map(|it| &mut it.http.service);
-    for name in queue.chain(topic).chain(handler) {
+    for name in queue
+        .chain(topic)
+        .chain(cache)
+        .chain(database)
+        .chain(handler)
+    {
         *name = platform.application.object_name(name);
     }
     let uses = component.uses.iter();

@@ -30,7 +30,7 @@ pub(super) fn status(
         ready,
         reason,
         message: if ready {
-            let warning = || child.and_then(tier_warning);
+            let warning = || child.and_then(own_warning);
             status.and_then(side_problem).or_else(warning)
         } else {
             Some(message)
@@ -81,14 +81,16 @@ fn side_problem(status: &dyn CommonStatus) -> Option<String> {
     (condition.status == "False").then(|| condition.message.clone())
 }
 
-/// Messages that no worker takes, or commands that a cache refuses. Both are ready nevertheless.
-fn tier_warning(child: &Object) -> Option<String> {
+/// Messages that no worker takes, commands that a cache refuses, or a queue that never appeared. The component is
+/// ready nevertheless.
+fn own_warning(child: &Object) -> Option<String> {
     match child {
         Object::BrokerTier(broker) => {
             let status = broker.status.as_ref()?;
             broker::warning(&status.dead_letters, &status.undeclared_queues)
         }
         Object::CacheTier(tier) => crate::kinds::cache::warning(&tier.status.as_ref()?.conflicts),
+        Object::WorkerPool(pool) => pool.status.as_ref()?.warning.clone(),
         _ => None,
     }
 }

@@ -41,7 +41,7 @@ pub(super) struct Handover<'a> {
 pub(super) type Retiring = BTreeMap<ObjectName, BTreeSet<String>>;
 
 impl Handover<'_> {
-    /// Components that keep their old spec, each with the service that it waits for.
+    /// Components that keep their old spec, each with the reason.
     pub(super) fn held(&self) -> BTreeMap<ObjectName, String> {
         let held = self.declared.iter().filter_map(|declared| {
             let live = self.live(&declared.name())?;
@@ -52,7 +52,11 @@ impl Handover<'_> {
             // Its new spec does not count, or two services could wait for each other.
             let mut added = new.difference(&old).filter(is_service);
             let awaited = added.find(|name| self.reported(name) != Reason::Available)?;
-            (!self.blocks_a_volume(live)).then(|| (declared.name(), self.component(awaited)))
+            let why = format!(
+                "it keeps its old spec until '{}' is ready",
+                self.component(awaited)
+            );
+            (!self.blocks_a_volume(live)).then(|| (declared.name(), why))
         });
         held.collect()
     }
@@ -163,12 +167,15 @@ impl Handover<'_> {
 
     /// State of a component with its declared spec.
     fn reason(&self, name: &ObjectName) -> Reason {
+        self.with_declared_spec(name)
+            .map_or(Reason::Progressing, |_| self.reported(name))
+    }
+
+    /// The object of a component, unless its declared spec has yet to be written.
+    pub(super) fn with_declared_spec(&self, name: &ObjectName) -> Option<&Object> {
         let declared = self.declaration(name).cloned().into_iter().collect();
         let writes = Writes::new(declared, [], self.recorded, self.observed);
-        if writes.targets().contains(name) {
-            return Reason::Progressing;
-        }
-        self.reported(name)
+        self.live(name).filter(|_| !writes.targets().contains(name))
     }
 
     /// State of a component with the spec that it has.
@@ -177,7 +184,7 @@ impl Handover<'_> {
     }
 
     /// The object of a component, unless its deletion is decided.
-    fn live(&self, name: &ObjectName) -> Option<&Object> {
+    pub(super) fn live(&self, name: &ObjectName) -> Option<&Object> {
         let object = self.observed.get(name.kind, &name.name)?;
         let metadata = object.metadata();
         let mut pruning = self.recorded.iter().flat_map(|status| status.pruning());
@@ -185,7 +192,7 @@ impl Handover<'_> {
         (!is_pruned && metadata.deletion_timestamp.is_none()).then_some(object)
     }
 
-    fn declaration(&self, name: &ObjectName) -> Option<&Object> {
+    pub(super) fn declaration(&self, name: &ObjectName) -> Option<&Object> {
         self.declared.iter().find(|it| it.name() == *name)
     }
 
@@ -231,7 +238,7 @@ fn is_successor(new: &Object, old: &Object) -> bool {
         return false;
     };
     let (new, old) = (&new.spec.source, &old.spec.source);
-    new.broker() == old.broker() && new.queue() == old.queue()
+    new.target() == old.target() && new.queue() == old.queue()
 }
 
 /// Components that the spec of a component refers to.

@@ -7,9 +7,11 @@ mod flows;
 mod handover;
 mod host_names;
 mod jobs;
+mod migrations;
 mod release_settings;
 mod routers;
 mod secrets;
+mod shared_volumes;
 mod status;
 mod validate;
 
@@ -72,6 +74,7 @@ impl Reconcile for AppPlatform {
         let copies = rollout::secret_names(&platform.application, observed);
         let mut all = ObjectName::secrets(declared.chain(copies));
         all.extend(jobs::claim_names(platform));
+        all.extend(shared_volumes::claim_names(platform));
         all.extend(secrets::to_read(platform));
         all
     }
@@ -137,37 +140,36 @@ impl Reconcile for AppPlatform {
             recorded,
             observed,
         };
-        let edge = platform.edge.as_ref();
-        let edge = edge.map(|it| {
-            DesiredEdge::new(
-                &platform.application,
-                it,
-                routes::served(&handover),
-                observed,
-                now,
-            )
+        let edge = platform.edge.as_ref().map(|edge| {
+            let routes = routes::served(&handover);
+            DesiredEdge::new(&platform.application, edge, routes, observed, now)
         });
         let edge = edge.as_ref();
         let retiring = handover.retiring(|service| edge.is_some_and(|it| it.leads_to(service)));
-        let held = handover.held();
+        let unmigrated = migrations::Waiting::new(&handover);
+        let mut held = handover.held();
 
         let flows = flows::of(platform, edge, observed);
         let isolation = flows::isolation(platform, &flows, recorded, observed);
 
-        // No pod starts without its policies and secrets, or while a host name leads to another application. The
-        // edge refers to the components, so it follows them.
+        // No pod starts without its policies, secrets and claims, or while a host name leads to another application.
+        // The edge refers to the components, so it follows them.
         let secrets = Secrets::new(platform, recorded, observed);
         let hosts = host_names::objects(platform);
         let policies = isolation.iter().flat_map(|it| &it.policies);
         let first = policies.chain(&secrets.objects).chain(&hosts);
-        let mut objects: Vec<_> = first.chain(&declared).cloned().collect();
+        let first = first.cloned().chain(shared_volumes::claims(platform));
+        let mut objects: Vec<_> = first.chain(declared.clone()).collect();
         objects.retain(|object| !held.contains_key(&object.name()));
+        unmigrated.hold_back(&mut objects);
+        held.extend(unmigrated.reasons());
         objects.extend(edge.into_iter().flat_map(DesiredEdge::objects));
         quota::add_missing_limits(&mut objects, observed);
         // Jobs come last, so that a refused schedule does not stop the other components.
-        let jobs = Jobs::new(platform, recorded, observed, now);
+        let jobs = Jobs::new(platform, &unmigrated.leaders, recorded, observed, now);
         objects.extend(jobs.objects());
         let mut keep = jobs.keep();
+        // A Secret that lacks its value is not among the objects, and must not be deleted.
         keep.extend(secrets::to_read(platform));
         keep.extend(retiring.keys().chain(held.keys()).cloned());
         keep.extend(edge.into_iter().flat_map(|edge| edge.keep(observed)));
@@ -225,6 +227,7 @@ fn report(
     let readiness = readiness.with_remark(&secrets.remarks.concat());
     let mut readiness = readiness.with_remark(&status::remark(&status, edge));
     if readiness.reason() == Reason::Available {
+        readiness = readiness.with_remark(&shared_volumes::remark(platform));
         readiness = readiness.with_remark(observed.cluster.remark());
     }
     // The components wake the application themselves.

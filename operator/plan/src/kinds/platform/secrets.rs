@@ -5,7 +5,7 @@
 //! if nothing shows that there has been one before. Two things show that:
 //!
 //! - The status records each Secret that a pass has seen.
-//! - An application without a status finds volumes. It was applied again, or has moved to another cluster.
+//! - The application has volumes that it has not created. It was applied again, or has moved to another cluster.
 //!
 //! A lost value is then reported, until a user restores it or gives it up with an annotation. The Secret is
 //! immutable, so that two passes which both miss it cannot store two values.
@@ -16,14 +16,14 @@ use base64::{
     Engine as _,
     prelude::{BASE64_STANDARD, BASE64_URL_SAFE},
 };
-use k8s_openapi::{ByteString, api::core::v1::Secret};
+use k8s_openapi::{ByteString, api::core::v1::Secret, apimachinery::pkg::apis::meta::v1::Time};
 use orlop_crds::{
     AppPlatform, AppPlatformSpec, AppPlatformStatus, DeletionPolicy, Fix, Reason, RootCause,
     app_platform::{GeneratedSecret, SecretEncoding, SecretRecord},
     pod::{PodExtensions, ProgramOptions},
 };
 
-use super::validate::ValidatedPlatform;
+use super::{shared_volumes, validate::ValidatedPlatform};
 use crate::{
     Entropy, Invalid, Kind, Object, ObjectName, Observed,
     engine::validation::bounded,
@@ -50,7 +50,10 @@ pub(crate) struct ValidatedSecret {
 enum History {
     /// The application has no status yet.
     Unknown,
-    NeverSeen,
+    /// No pass has seen it since the application was created at this time.
+    NeverSeen {
+        since: Option<Time>,
+    },
     Seen {
         uid: String,
     },
@@ -85,7 +88,8 @@ pub(super) fn validate(
                 .secrets
                 .iter()
                 .find(|record| record.name == declared.name);
-            record.map_or(History::NeverSeen, |record| History::Seen {
+            let since = object.metadata.creation_timestamp.clone();
+            record.map_or(History::NeverSeen { since }, |record| History::Seen {
                 uid: record.uid.clone(),
             })
         });
@@ -175,7 +179,7 @@ pub(super) fn to_read(platform: &ValidatedPlatform) -> Vec<ObjectName> {
         .collect();
     if secrets
         .clone()
-        .any(|secret| secret.history == History::Unknown)
+        .any(|secret| !matches!(secret.history, History::Seen { .. }))
     {
         names.extend(claims(platform));
     }
@@ -183,7 +187,7 @@ pub(super) fn to_read(platform: &ValidatedPlatform) -> Vec<ObjectName> {
 }
 
 /// Claims on which the application may have left data: that of the first node of each database, and those that
-/// its services declare.
+/// it or its services declare.
 fn claims(platform: &ValidatedPlatform) -> Vec<ObjectName> {
     let name = |component| platform.application.object_name(component);
     let first_pods = platform
@@ -192,12 +196,20 @@ fn claims(platform: &ValidatedPlatform) -> Vec<ObjectName> {
         .iter()
         .map(|database| format!("{}-0", name(&database.name)));
     let mut claims: Vec<_> = first_pods.map(|pod| Volumes::claim_of(&pod)).collect();
+    claims.extend(shared_volumes::claim_names(platform));
     for service in &platform.spec.services {
         let mut own = service.container.extensions.volumes.clone();
         own.retain(|volume| volume.claim.is_some());
         claims.extend(volumes::claim_names(&own, &name(&service.name)));
     }
     claims
+}
+
+fn is_of_deleted_application(stored: &Secret, platform: &ValidatedPlatform) -> bool {
+    let mut owners = stored.metadata.owner_references.iter().flatten();
+    owners.any(|owner| {
+        owner.kind == Kind::AppPlatform.as_str() && owner.uid != platform.application.uid
+    })
 }
 
 impl Secrets {
@@ -209,6 +221,11 @@ impl Secrets {
         let mut all = Self::default();
         for secret in &platform.secrets {
             let uid = match observed.secret(&secret.object.name) {
+                // Kubernetes is about to delete it, so its end is no loss.
+                Some(stored) if is_of_deleted_application(stored, platform) => {
+                    all.is_incomplete = true;
+                    None
+                }
                 Some(stored) => {
                     all.keep(secret, stored, platform, observed);
                     stored.metadata.uid.clone()
@@ -271,11 +288,15 @@ impl Secrets {
     ) -> Option<String> {
         self.is_incomplete = true;
         let application = &platform.application;
-        let has_data = |claim: &ObjectName| observed.claim(&claim.name).is_some_and(may_have_data);
+        let names = claims(platform);
+        let claims = names.iter().filter_map(|claim| observed.claim(&claim.name));
+        let mut claims = claims.filter(|claim| may_have_data(claim));
         let lost = match &secret.history {
             History::Seen { uid } => Some(uid),
-            History::Unknown if claims(platform).iter().any(has_data) => Some(&application.uid),
-            History::Unknown | History::NeverSeen => None,
+            History::Unknown => claims.next().map(|_| &application.uid),
+            History::NeverSeen { since } => claims
+                .any(|claim| claim.metadata.creation_timestamp < *since)
+                .then_some(&application.uid),
         };
         if let Some(uid) = lost.filter(|uid| secret.given_up.as_ref() != Some(uid)) {
             let detail = if *uid == application.uid {

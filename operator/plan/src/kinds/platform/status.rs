@@ -18,7 +18,7 @@ use crate::{
 pub(super) struct Pending {
     /// This pass changes them.
     pub(super) written: BTreeSet<ObjectName>,
-    /// They keep their spec until the named service is ready.
+    /// They wait for another component, as the text says.
     pub(super) held: BTreeMap<ObjectName, String>,
 }
 
@@ -35,12 +35,11 @@ pub(super) fn status(
     let children = children.map(|(component, kind)| {
         let name = ObjectName::new(kind, &platform.application.object_name(component));
         let child = observed.get(kind, &name.name);
-        let held = held.get(&name);
-        let held = held.map(|awaited| format!("it keeps its old spec until '{awaited}' is ready"));
+        let held = held.get(&name).map(String::as_str);
         let applied = written
             .contains(&name)
             .then_some("its new spec is being applied");
-        component::status(component, &name, child, held.as_deref().or(applied))
+        component::status(component, &name, child, held.or(applied))
     });
     let certificates = edge.map(|edge| edge.certificates.status());
     let edge = edge.map(|edge| edge_status(platform, edge, observed, written, now));

@@ -10,6 +10,7 @@ use orlop_contract::types::Publish;
 use orlop_crds::{
     AppPlatform, AppPlatformSpec, RootCause,
     app_platform::BrokerComponent,
+    app_service::UseTarget,
     edge::{Edge, RouteProtocol},
     pod::Protocol,
     release::Preview,
@@ -17,9 +18,10 @@ use orlop_crds::{
 
 pub(crate) use self::job::ValidatedJob;
 use super::{
-    host_names,
+    host_names, migrations,
     release_settings::{self, Released, template_with_defaults},
     secrets::{self, ValidatedSecret},
+    shared_volumes,
 };
 use crate::{
     Invalid, Kind, ObjectName, Settings,
@@ -30,6 +32,7 @@ use crate::{
     },
     kube::labels,
     names::EDGE,
+    program::bindings,
 };
 
 /// Longest name. It leaves room for `-` and the 20 characters of a component.
@@ -116,7 +119,9 @@ pub(crate) fn validate(
     settings: &Settings,
 ) -> Result<ValidatedPlatform, Invalid> {
     let name = object_name(&object.metadata, NAME_CHARS_MAX)?;
-    let spec = &secrets::with_object_names(&object.spec, &name);
+    let mut resolved = secrets::with_object_names(&object.spec, &name);
+    shared_volumes::resolve(&mut resolved, &name)?;
+    let spec = &resolved;
     let components = components(spec);
     let field = |component: &str, field: &str| format!("{}.{field}", field_of(spec, component));
     let names = components
@@ -135,6 +140,7 @@ pub(crate) fn validate(
     references(spec, &components)?;
     events(spec)?;
     cdn::validate(spec)?;
+    migrations::validate(spec)?;
     file_settings(spec)?;
     host_names::validate(spec, &name)?;
     let jobs = spec.jobs.iter();
@@ -165,7 +171,7 @@ pub(crate) fn validate(
     Ok(ValidatedPlatform {
         secrets: secrets::validate(object, &application.name)?,
         application,
-        spec: spec.clone(),
+        spec: resolved,
         jobs,
         edge,
     })
@@ -287,16 +293,42 @@ fn references(spec: &AppPlatformSpec, components: &[(&str, Kind)]) -> Result<(),
     }
     for worker in &spec.workers {
         let field = |name: &str| format!("workers[{}].{name}", worker.name);
-        let source = &worker.spec.source;
-        let engine = source.kafka.as_ref().map_or("rabbitmq", |_| "kafka");
-        let broker = field(&format!("source.{engine}.broker"));
-        exists(broker, source.broker(), &[Kind::BrokerTier])?;
+        let target = worker.spec.source.target();
+        let (source, tier) = (field(source_field(target)), bindings::object_name(target));
+        exists(source.clone(), &tier.name, &[tier.kind])?;
+        holds_jobs(spec, &source, &tier.name)?;
         if let Some(handler) = &worker.spec.handler {
             let field = field("handler.http.service");
             exists(field, &handler.http.service, &[Kind::AppService])?;
         }
     }
     Ok(())
+}
+
+/// The field of a pool that names the tier of its source.
+const fn source_field(target: UseTarget<'_>) -> &'static str {
+    match target {
+        UseTarget::Cache(_) => "source.redis.cache",
+        UseTarget::Database(_) => "source.postgres.database",
+        UseTarget::Kafka(_) => "source.kafka.broker",
+        _ => "source.rabbitmq.broker",
+    }
+}
+
+/// Refuses a wrong source before its tier is created, because neither a mode nor an engine can change later.
+fn holds_jobs(spec: &AppPlatformSpec, field: &str, tier: &str) -> Result<(), Invalid> {
+    if spec
+        .databases
+        .iter()
+        .any(|database| database.name == tier && database.spec.is_mongodb())
+    {
+        return Err(Invalid::in_spec(
+            field,
+            "must name a PostgreSQL and not a MongoDB",
+        ));
+    }
+    let mut named = spec.caches.iter().filter(|cache| cache.name == tier);
+    named.try_for_each(|declared| cache::check_for_jobs(field, tier, &declared.spec))
 }
 
 /// Refuses the address of a service that has none.

@@ -328,7 +328,8 @@ fn autoscaler(
     })
 }
 
-/// A single replica needs no budget.
+/// A single replica needs no budget. Replicas that share a node can only leave it together, so a budget would block
+/// its drain for ever.
 fn disruption_budget(
     service: &ValidatedService,
     revision: &Revision,
@@ -336,7 +337,7 @@ fn disruption_budget(
     let template = &service.spec.template;
     let scale = template.scale.as_ref();
     let most = scale.map_or(template.replicas, |scale| Some(scale.max));
-    (most > Some(1)).then(|| PodDisruptionBudget {
+    (most > Some(1) && service.exclusive.one_node.claim().is_none()).then(|| PodDisruptionBudget {
         metadata: metadata(service, service.name.clone()),
         spec: Some(pods::one_by_one(LabelSelector {
             match_labels: Some(selector(&service.name, revision)),

@@ -1,4 +1,4 @@
-//! The first pods of a service wait for its data services.
+//! The first pods of a service wait for its data services, and for the migration that its application names.
 //!
 //! Many programs exit if their database does not answer. The kubelet would restart them after ever
 //! longer pauses, which continue after the database has become ready.
@@ -19,7 +19,13 @@ pub(super) fn waits_for(service: &ValidatedService, observed: &Observed) -> Opti
     if is_waiting_itself || has_started {
         return None;
     }
-    unready_data_service(service, observed)
+    let migration = || {
+        Some(format!(
+            "the migration of '{}'",
+            service.awaited_migration.as_ref()?
+        ))
+    };
+    unready_data_service(service, observed).or_else(migration)
 }
 
 /// A used data service that is not ready, as the end of a sentence with "waits for".

@@ -157,7 +157,9 @@ impl Reconcile for AppService {
         };
 
         let view = View::new(service, &decision, observed, now);
+        let has_migrated = service.release.migrate.is_some() && is_migrated(&service.revision);
         let status = AppServiceStatus {
+            migrated_generation: has_migrated.then_some(service.generation),
             flows: flows::running(service, &decision.record, observed),
             kept_for_assets: kept,
             ..view.status()

@@ -156,7 +156,7 @@ pub(super) fn job_template(
     let mut labels = build::common_labels(service);
     labels.remove(labels::NAME);
     labels.insert(labels::JOB.to_owned(), purpose.to_owned());
-    PodTemplateSpec {
+    let mut template = PodTemplateSpec {
         metadata: Some(pods::metadata(
             &service.spec.template.program.pods,
             labels,
@@ -167,7 +167,9 @@ pub(super) fn job_template(
             restart_policy: Some("Never".to_owned()),
             ..pod
         }),
-    }
+    };
+    service.exclusive.one_node.keep_together(&mut template);
+    template
 }
 
 fn program(service: &ValidatedService, extensions: PodExtensions) -> Program<'_> {

@@ -76,13 +76,11 @@ pub(super) fn is_needed(service: &ValidatedService, observed: &Observed) -> bool
 /// Whether a hold returns to a single instance. The spec may declare more replicas by now.
 pub(super) fn is_restored_by_hold(service: &ValidatedService, observed: &Observed) -> bool {
     service.record.hold.as_ref().is_some_and(|hold| {
-        // A revision with changed values may not be stored yet, but has the pod of the first one.
-        let first = hold
-            .origin
-            .as_ref()
-            .map_or(&hold.instead, |origin| &origin.instead);
-        Template::kept(&format!("{}-{first}", service.name), observed)
-            .is_some_and(|stored| is_guarded(&stored.pod))
+        Template::kept(
+            &format!("{}-{}", service.name, hold.first_instead()),
+            observed,
+        )
+        .is_some_and(|stored| is_guarded(&stored.pod))
     })
 }
 

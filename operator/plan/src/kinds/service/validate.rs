@@ -14,7 +14,10 @@ use super::{
 use crate::{
     Invalid, Kind, Observed, Settings,
     engine::validation::{NAME_CHARS_MAX, bounded, object_name},
-    kube::metadata,
+    kube::{
+        labels,
+        metadata::{self, annotation},
+    },
     names,
     program::{
         self,
@@ -31,6 +34,9 @@ pub struct ValidatedService {
     pub(crate) name: String,
     pub(crate) namespace: String,
     pub(crate) uid: String,
+    pub(crate) generation: i64,
+    /// The component for whose migration the first revision waits.
+    pub(crate) awaited_migration: Option<String>,
     /// Name of the component in its application. Outside an application: the name of the service.
     pub(crate) component: String,
     /// Name of the application.
@@ -206,6 +212,8 @@ pub(super) fn validate(
         part_of,
         namespace,
         uid: metadata.uid.clone().unwrap_or_default(),
+        generation: metadata.generation.unwrap_or_default(),
+        awaited_migration: annotation(metadata, labels::AWAITED_MIGRATION).map(str::to_owned),
         cluster_domain: settings.cluster_domain.clone(),
         name,
         revision,
@@ -298,7 +306,7 @@ fn policy(spec: &AppServiceSpec, release: &Release) -> ReleasePolicy {
     if spec.has_port() {
         policy
     } else {
-        policy.without_idle_revision()
+        policy.without_waiting_pods()
     }
 }
 

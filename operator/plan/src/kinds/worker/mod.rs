@@ -2,10 +2,13 @@
 
 mod build;
 mod flows;
+mod job_queues;
+mod minimums;
 mod observation;
 mod pod;
 pub mod scaler;
 mod source;
+mod source_problems;
 mod status;
 mod validate;
 
@@ -21,7 +24,7 @@ use k8s_openapi::{
 };
 use orlop_contract::HEALTH_PORT;
 use orlop_crds::{
-    CommonStatus as _, RootCause, WorkerPool, WorkerPoolStatus,
+    BindingReference, CommonStatus as _, RootCause, WorkerPool, WorkerPoolStatus,
     environment::Rules,
     release::{ReleaseRecord, ReleaseStrategy},
     worker_pool::{ScalingDecision, ScalingReason},
@@ -40,7 +43,7 @@ use crate::{
     BrokenRule, Invalid, Kind, Needs, Object, ObjectName, Observed, Reconcile, Report, Settings,
     Sources, WorkersSource, Writes,
     engine::{is_unwatched, next_while_starting, present_reason, remedy, rules, soon},
-    kinds::broker,
+    kinds::{broker, cache},
     kube::stable::whole_second,
     program::{
         bindings,
@@ -85,9 +88,12 @@ impl Reconcile for WorkerPool {
             .sources
             .to_read(&pool.identity.name, &pool.record, observed);
         names.extend(pool.mounter().claim_names(observed));
-        names.extend(ObjectName::secrets(broker::secrets_of_clients(
-            &pool.broker,
-        )));
+        let binding = || vec![BindingReference::of(&pool.tier.name).name];
+        let secrets = pool
+            .source
+            .broker()
+            .map_or_else(binding, broker::secrets_of_clients);
+        names.extend(ObjectName::secrets(secrets));
         names
     }
 
@@ -105,6 +111,13 @@ impl Reconcile for WorkerPool {
 
     fn refusal(pool: &ValidatedPool, observed: &Observed) -> Option<Invalid> {
         if let Some(invalid) = bindings::wrong_engine(pool.targets(), observed) {
+            return Some(invalid);
+        }
+        if let Some(source) = &pool.source.redis
+            && let Some(tier) = observed.cache(&source.cache)
+            && let Err(invalid) =
+                cache::check_for_jobs("source.redis.cache", &source.cache, &tier.spec)
+        {
             return Some(invalid);
         }
         let conflict = pool
@@ -138,7 +151,7 @@ impl Reconcile for WorkerPool {
         let declared = Declared::new(pool, observed);
         let scaling = recorded.and_then(|status| status.scaling.as_ref());
         let polled = Polled::of(pool, observed, now);
-        let size = source::size(pool, observed, polled);
+        let size = source::size(pool, observed, polled, now);
         let decision = decide(pool, (&size, polled), scaling, observed, now);
         let pruning = recorded.map(WorkerPoolStatus::pruning).unwrap_or_default();
         let policy = declared.policy(pool, observed);
@@ -172,11 +185,12 @@ impl Reconcile for WorkerPool {
             observed,
             now,
         };
-        let (mut status, readiness) = (view.status(), view.readiness(recorded));
+        let (mut status, readiness) = (view.status(recorded), view.readiness(recorded));
         status.flows = flows::running(pool, declared.current(), record, observed);
         let reason = present_reason(readiness.as_ref(), recorded);
         let wakes = [
             decision.wake_at,
+            pool.minimums.next_check(now),
             release.as_ref().and_then(|release| release.wake_at),
             reason.and_then(|reason| next_while_starting(reason, now)),
             reason.is_some_and(is_unwatched).then(|| soon(now)),
@@ -305,10 +319,13 @@ fn decide(
     };
     let workers = observed.snapshots.workers.as_ref();
     let workers = workers.and_then(|snapshot| Some(&snapshot.answer.as_ref()?.value));
+    // Kubernetes chooses the pods that stop, so a long job occupies all of them.
+    let counted = polled.and_then(|polled| polled.job_queues);
+    let all_occupied = counted.and_then(|reading| reading.has_long_job.then_some(u64::MAX));
     let input = ScalerInput {
         window: polled.and_then(|polled| polled.window),
         service_time: workers.and_then(|reading| reading.service_time),
-        in_flight: workers.map(WorkerReading::in_flight),
+        in_flight: all_occupied.or(workers.map(WorkerReading::in_flight)),
         // During a release both revisions have the same size.
         replicas: observed.deployments().filter_map(replicas).max(),
     };

@@ -13,7 +13,7 @@ use orlop_contract::{
         CONFIG_PATH, GROUP_VARIABLE, Handler, HttpHandler, Millis, Retry, RetryQueue, WorkerConfig,
     },
 };
-use orlop_crds::app_service::{ObjectReference, Use};
+use orlop_crds::app_service::{ObjectReference, Use, UseTarget};
 
 use super::{
     Declared, build,
@@ -31,8 +31,6 @@ use crate::{
 
 const CONFIG_VOLUME: &str = "config";
 const HEALTH_PORT_NAME: &str = "health";
-/// Name under which an own consumer gets the binding of its broker, as if `uses` had it.
-const BROKER: &str = "broker";
 
 /// # Errors
 /// None in practice: the configuration is made of maps with string keys.
@@ -85,13 +83,18 @@ fn container(pool: &ValidatedPool, base: Container) -> Container {
     }
 }
 
-/// Variables with the address and the credentials of the pool's broker.
-fn of_broker(pool: &ValidatedPool) -> Vec<EnvVar> {
-    let Some(group) = &pool.group else {
-        return bindings::of_rabbitmq(&pool.broker);
+/// Variables with the address and the credentials of the pool's source.
+fn of_source(pool: &ValidatedPool) -> Vec<EnvVar> {
+    let mut env = match pool.source.target() {
+        UseTarget::Broker(name) => bindings::of_rabbitmq(name),
+        other => bindings::usual_variables(other),
     };
-    let group = pods::variable(GROUP_VARIABLE, group);
-    [bindings::of_kafka("KAFKA", &pool.broker), vec![group]].concat()
+    env.extend(
+        pool.group
+            .iter()
+            .map(|group| pods::variable(GROUP_VARIABLE, group)),
+    );
+    env
 }
 
 fn own_container(pool: &ValidatedPool, own: &OwnConsumer) -> Container {
@@ -104,28 +107,29 @@ fn own_container(pool: &ValidatedPool, own: &OwnConsumer) -> Container {
     probes::probed_sidecar(container, &own.probes)
 }
 
-/// The usual variables, such as `AMQP_URL`, name the pool's broker also if `uses` has another one.
+/// The consumer gets the binding of its source as if `uses` had it, under the name `broker`, `cache` or `database`.
+/// The usual variables, such as `AMQP_URL`, name the source also if `uses` has another tier of its kind.
 fn own_bindings(pool: &ValidatedPool, own: &OwnConsumer) -> Bindings {
-    let reference = Some(ObjectReference {
-        name: pool.broker.clone(),
-    });
-    let broker = Use {
-        name: BROKER.to_owned(),
-        service: None,
-        database: None,
-        cache: None,
-        broker: reference.clone().filter(|_| pool.group.is_none()),
-        mongodb: None,
-        kafka: reference.filter(|_| pool.group.is_some()),
-        port: None,
+    let mut source = Use::default();
+    let (name, reference) = match pool.source.target() {
+        UseTarget::Cache(_) => ("cache", &mut source.cache),
+        UseTarget::Database(_) => ("database", &mut source.database),
+        UseTarget::Kafka(_) => ("broker", &mut source.kafka),
+        _ => ("broker", &mut source.broker),
     };
+    *reference = Some(ObjectReference {
+        name: pool.tier.name.clone(),
+    });
+    name.clone_into(&mut source.name);
     let mut uses = own.uses.clone();
-    if uses.iter().all(|used| used.name != BROKER) {
-        uses.push(broker);
+    if uses.iter().all(|used| used.name != name) {
+        uses.push(source);
     }
     let of_uses = bindings::of_uses(&uses, &pool.identity.namespace, &pool.cluster_domain);
-    let mut env = of_broker(pool);
-    env.push(pods::variable("ORLOP_QUEUE", &pool.queue));
+    let mut env = of_source(pool);
+    if !pool.queue.is_empty() {
+        env.push(pods::variable("ORLOP_QUEUE", &pool.queue));
+    }
     bindings::add_missing(&mut env, of_uses.env);
     Bindings { env, ..of_uses }
 }
@@ -133,7 +137,7 @@ fn own_bindings(pool: &ValidatedPool, own: &OwnConsumer) -> Bindings {
 fn runtime_bindings(pool: &ValidatedPool, pod_labels: &BTreeMap<String, String>) -> Bindings {
     let (_, file) = pods::split_path(CONFIG_PATH);
     Bindings {
-        env: [of_broker(pool), pods::log_origin(pod_labels)].concat(),
+        env: [of_source(pool), pods::log_origin(pod_labels)].concat(),
         volumes: vec![pods::annotation_volume(
             CONFIG_VOLUME,
             labels::WORKER_CONFIG,

@@ -1,27 +1,25 @@
 //! Status of a worker pool: its state, its root cause and its size.
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::Pod};
-use orlop_contract::worker::{BrokerError, BrokerErrorKind};
 use orlop_crds::{
-    AppService, BindingReference, BrokerTier, CommonStatus as _, ConditionType, Fix, Reason,
-    RootCause, WorkerPoolStatus,
+    ConditionType, Reason, RootCause, WorkerPoolStatus,
     release::{HandoverMode, ReleasePhase, ReleaseRecord},
     worker_pool::{EffectivePool, ScalingDecision},
 };
 
 use super::{
-    Declared, build,
-    scaler::{ScalerOutput, StatisticsState},
+    Declared, build, job_queues,
+    scaler::ScalerOutput,
     source::Polled,
     validate::{Size, ValidatedPool},
 };
 use crate::{
-    ConditionUpdate, Kind, Notice, NoticeLevel, ObjectName, Observed, ReadFailure, Readiness,
+    ConditionUpdate, Notice, NoticeLevel, Observed, Readiness,
     diagnosis::{self, Cause},
     engine::present_reason,
     kube::labels,
-    program::{bindings, revision::Revision},
+    program::revision::Revision,
     release::{ReleasePolicy, Traffic, messages, pods_of},
 };
 
@@ -58,11 +56,8 @@ const POLLED_REASONS: [Reason; 6] = [
     Reason::DependencyNotReady,
 ];
 
-/// Time after the start of a broker in which workers may still report an error from before it.
-const RECONNECT_WITHIN: SignedDuration = SignedDuration::from_secs(15);
-
 impl View<'_> {
-    pub(super) fn status(&self) -> WorkerPoolStatus {
+    pub(super) fn status(&self, recorded: Option<&WorkerPoolStatus>) -> WorkerPoolStatus {
         let pool = self.pool;
         let counts = self.counts(self.active());
         let desired = self.decision.record.desired;
@@ -89,7 +84,16 @@ impl View<'_> {
                 drain: pool.drain,
                 exclusive_volume: self.declared.exclusive.volume().map(str::to_owned),
             }),
+            warning: self.warning(recorded),
             ..WorkerPoolStatus::default()
+        }
+    }
+
+    /// A restarted operator keeps the recorded warning until it has polled.
+    fn warning(&self, recorded: Option<&WorkerPoolStatus>) -> Option<String> {
+        match self.polled {
+            Some(polled) => job_queues::warning(self.pool, polled.job_queues?),
+            None => recorded?.warning.clone(),
         }
     }
 
@@ -97,7 +101,7 @@ impl View<'_> {
     pub(super) fn readiness(&self, recorded: Option<&WorkerPoolStatus>) -> Option<Readiness> {
         let readiness = match self.cause() {
             Some(cause) => cause.into(),
-            None => self.progress(),
+            None => self.progress(recorded),
         };
         let snapshots = &self.observed.snapshots;
         let is_scaled = matches!(self.pool.size, Size::Scaled(_));
@@ -169,175 +173,7 @@ impl View<'_> {
         self.observed.deployment(&name)
     }
 
-    fn missing_dependency(&self) -> Option<RootCause> {
-        let pool = self.pool;
-        let exists = |kind, name: &str| {
-            self.observed
-                .existing
-                .contains(&ObjectName::new(kind, name))
-        };
-        if !exists(Kind::BrokerTier, &pool.broker) {
-            let message = format!("BrokerTier '{}' does not exist", pool.broker);
-            return Some(self.root_cause(Reason::DependencyMissing, message));
-        }
-        if self.declared.queue.is_none() {
-            let message = format!(
-                "{} is not declared on BrokerTier '{}'",
-                self.queue(),
-                pool.broker
-            );
-            return Some(self.root_cause(Reason::QueueMissing, message));
-        }
-        let mut names = pool.targets().into_iter().map(bindings::object_name);
-        if let Some(ObjectName { kind, name }) = names.find(|it| !exists(it.kind, &it.name)) {
-            let role = pool
-                .handler()
-                .map_or("the workers use", |_| "handles the jobs");
-            let message = format!("{} '{name}', which {role}, does not exist", kind.as_str());
-            return Some(self.root_cause(Reason::DependencyMissing, message));
-        }
-        let binding = BindingReference::of(&pool.broker).name;
-        let mut secrets = self.observed.secrets.iter();
-        let is_bound = secrets.any(|secret| secret.metadata.name.as_ref() == Some(&binding));
-        (!is_bound).then(|| {
-            let message = format!("Secret '{binding}' does not exist yet");
-            self.root_cause(Reason::BindingMissing, message)
-        })
-    }
-
-    /// The most severe error that the workers report.
-    fn worker_error(&self) -> Option<RootCause> {
-        let snapshot = self.observed.snapshots.workers.as_ref()?;
-        let reading = &snapshot.answer.as_ref()?.value;
-        let causes = reading.workers.values().flat_map(|worker| {
-            let broker = worker.broker_error.as_ref();
-            let handler = worker.handler_failure.as_ref();
-            let broker = broker.map(|error| self.broker_error(error));
-            let handler = handler.zip(self.pool.handler());
-            let handler = handler.map(|(failure, it)| self.handler_failure(&it.service, failure));
-            broker.into_iter().chain(handler)
-        });
-        causes.min()
-    }
-
-    fn handler_failure(&self, service: &str, failure: &str) -> RootCause {
-        if self.is_switched_off(service) {
-            let message = "it handles jobs, but has no replicas".to_owned();
-            let cause = Cause::new(Reason::HandlerFailing, message);
-            let service = ObjectName::new(Kind::AppService, service);
-            return cause.at(&self.pool.identity.component, &service).with_fix(
-                Fix::change("spec.replicas", "set its `replicas` to at least 1")
-                    .in_object(&service),
-            );
-        }
-        let message = format!("AppService '{service}' fails to handle jobs: {failure}");
-        self.root_cause(Reason::HandlerFailing, message)
-    }
-
-    /// The queue or the topic, for a message.
-    fn queue(&self) -> String {
-        let kind = self.pool.group.as_ref().map_or("queue", |_| "topic");
-        format!("{kind} '{}'", self.pool.queue)
-    }
-
-    /// Whether the service is declared with `replicas: 0`.
-    fn is_switched_off(&self, service: &str) -> bool {
-        let name = Some(service);
-        let mut services = self.observed.references::<AppService>();
-        let service = services.find(|service| service.metadata.name.as_deref() == name);
-        service.is_some_and(|service| service.spec.template.fixed_replicas() == Some(0))
-    }
-
-    /// A worker reads the binding only at its start, so it may have an older password than the Secret.
-    fn refused_credentials(&self, message: &str) -> RootCause {
-        let (broker, pods) = (&self.pool.broker, self.pool.identity.selector());
-        let binding = BindingReference::of(broker).name;
-        let detail =
-            format!("broker '{broker}' refuses the credentials in Secret '{binding}': {message}");
-        let command = format!(
-            "kubectl delete pod -l {} --wait=false",
-            labels::selector_text(&pods)
-        );
-        let sentence = format!(
-            "if they have changed, restart the workers by `{command}`; otherwise correct them or their rights"
-        );
-        self.root_cause(Reason::CredentialsRefused, detail)
-            .with_fix(Fix::run([command], sentence))
-    }
-
-    fn broker_error(&self, BrokerError { kind, message }: &BrokerError) -> RootCause {
-        let broker = &self.pool.broker;
-        let (reason, message) = match kind {
-            // A broker that starts refuses connections, and then has no queues.
-            _ if self.is_broker_starting() => return self.waits_for_broker(),
-            BrokerErrorKind::AccessRefused => return self.refused_credentials(message),
-            BrokerErrorKind::QueueMissing => (
-                Reason::QueueMissing,
-                format!("a queue does not exist on broker '{broker}': {message}"),
-            ),
-            BrokerErrorKind::Unreachable => (
-                Reason::Unreachable,
-                format!("broker '{broker}' does not answer: {message}"),
-            ),
-            BrokerErrorKind::PublishRefused | BrokerErrorKind::Other => (
-                Reason::DependencyNotReady,
-                format!("broker '{broker}': {message}"),
-            ),
-        };
-        self.root_cause(reason, message)
-    }
-
-    fn waits_for_broker(&self) -> RootCause {
-        let message = format!(
-            "workers wait for the start of broker '{}'",
-            self.pool.broker
-        );
-        self.root_cause(Reason::DependencyNotReady, message)
-    }
-
-    /// Whether the broker starts or declares its queues, or has done so until a moment ago.
-    fn is_broker_starting(&self) -> bool {
-        let statuses = self
-            .observed
-            .references::<BrokerTier>()
-            .flat_map(|it| &it.status);
-        let mut conditions = statuses.filter_map(|it| it.condition(ConditionType::Ready));
-        conditions.any(|ready| match Reason::parse(&ready.reason) {
-            Some(Reason::Available) => {
-                self.now.duration_since(ready.last_transition_time.0) < RECONNECT_WITHIN
-            }
-            reason => matches!(reason, Some(Reason::Starting | Reason::Progressing)),
-        })
-    }
-
-    /// Why the number of workers cannot follow the queue.
-    fn missing_statistics(&self) -> Option<RootCause> {
-        if matches!(self.pool.size, Size::Fixed(_)) {
-            return None;
-        }
-        let failure = self.polled?.failure.map(ReadFailure::to_string);
-        let (broker, queue) = (&self.pool.broker, &self.pool.queue);
-        let why = match self.decision.statistics {
-            StatisticsState::Current | StatisticsState::Contradictory => return None,
-            StatisticsState::NotRead if failure.is_none() => {
-                let message = format!("{} does not exist on broker '{broker}' yet", self.queue());
-                return Some(self.root_cause(Reason::DependencyNotReady, message));
-            }
-            StatisticsState::Missing => {
-                format!("it does not report how many messages are in '{queue}'")
-            }
-            StatisticsState::NotRead | StatisticsState::Stale => {
-                failure.unwrap_or_else(|| "its last answer is too old".to_owned())
-            }
-        };
-        if self.is_broker_starting() {
-            return Some(self.waits_for_broker());
-        }
-        let message = format!("broker '{broker}' gives no statistics: {why}");
-        Some(self.root_cause(Reason::StatisticsMissing, message))
-    }
-
-    fn progress(&self) -> Readiness {
+    fn progress(&self, recorded: Option<&WorkerPoolStatus>) -> Readiness {
         let desired = self.decision.record.desired;
         let phase = self.record.release.as_ref().map(|release| release.phase);
         if phase == Some(ReleasePhase::Gated) {
@@ -351,7 +187,10 @@ impl View<'_> {
             format!("{} of {desired} workers are ready", counts.ready)
         };
         if self.is_released() && counts.settled && counts.ready >= desired {
-            return Readiness::available(message);
+            let remark = self
+                .warning(recorded)
+                .map(|warning| format!(", but {warning}"));
+            return Readiness::available(message + &remark.unwrap_or_default());
         }
         let reason = if counts.settled {
             Reason::Starting
@@ -416,7 +255,7 @@ impl View<'_> {
         }
     }
 
-    fn root_cause(&self, reason: Reason, detail: impl Into<String>) -> RootCause {
+    pub(super) fn root_cause(&self, reason: Reason, detail: impl Into<String>) -> RootCause {
         self.pool.identity.cause(reason, detail)
     }
 }

@@ -9,16 +9,16 @@ use orlop_crds::{
     pod::{Amounts, PodExtensions, ProgramOptions, Resources, SidecarProbes},
     release::{self, HandoverMode, ReleaseRecord, WorkerRelease},
     tier::DeletionPolicy,
-    worker_pool::Scale,
+    worker_pool::{Scale, Source},
 };
 use serde_json::Value;
 
-use super::scaler::ScalingPolicy;
+use super::{minimums::Minimums, scaler::ScalingPolicy};
 use crate::{
-    Invalid, Kind, Settings,
+    Invalid, Kind, ObjectName, Settings,
     engine::validation::{bounded, image},
     program::{
-        self,
+        self, bindings,
         configuration::Sources,
         volumes::{Conflict, Mounter},
     },
@@ -31,8 +31,10 @@ use crate::{
 pub struct ValidatedPool {
     pub(super) identity: Tier,
     pub(super) image: String,
-    pub(super) broker: String,
-    /// Name of the queue or of the topic.
+    pub(super) source: Source,
+    /// The broker, the cache or the database of the source.
+    pub(super) tier: ObjectName,
+    /// As [`Source::queue`] returns it.
     pub(super) queue: String,
     /// The consumer group, if the broker is a Kafka.
     pub(super) group: Option<String>,
@@ -40,6 +42,7 @@ pub struct ValidatedPool {
     pub(super) concurrency: u16,
     pub(super) prefetch: u16,
     pub(super) size: Size,
+    pub(super) minimums: Minimums,
     pub(super) drain: orlop_crds::Duration,
     pub(super) resources: Option<Resources>,
     pub(super) program: ProgramOptions,
@@ -68,7 +71,7 @@ pub(super) enum Consumer {
     Own(Box<OwnConsumer>),
 }
 
-/// A program of the user that connects to the broker itself.
+/// A program of the user that connects to the source itself.
 #[derive(Clone, Debug)]
 pub(super) struct OwnConsumer {
     pub(super) command: Vec<String>,
@@ -105,6 +108,7 @@ pub(super) fn validate(object: &WorkerPool, settings: &Settings) -> Result<Valid
         Some(scale) => Size::Scaled(policy(scale, concurrency)?),
         None => Size::Fixed(count("spec.replicas", spec.fixed_replicas().unwrap_or(0))?),
     };
+    let minimums = spec.scale.as_ref().map(Minimums::validate).transpose()?;
     let (consumer, image) = consumer(spec, settings)?;
     let group = object.kafka_group().map(|(_, group)| group.to_owned());
     let effective = object.status.as_ref().and_then(|it| it.effective.as_ref());
@@ -125,12 +129,14 @@ pub(super) fn validate(object: &WorkerPool, settings: &Settings) -> Result<Valid
         group,
         identity,
         image,
-        broker: spec.source.broker().to_owned(),
-        queue: spec.source.queue().to_owned(),
+        source: spec.source.clone(),
+        tier: bindings::object_name(spec.source.target()),
+        queue: spec.source.queue(),
         consumer,
         concurrency,
         prefetch,
         size,
+        minimums: minimums.unwrap_or_default(),
         drain: spec.drain(),
         resources: spec
             .resources
@@ -194,12 +200,9 @@ impl ValidatedPool {
         }
     }
 
-    /// The objects to which the workers connect, the broker first.
+    /// The objects to which the workers connect, the source first.
     pub(super) fn targets(&self) -> Vec<UseTarget<'_>> {
-        let mut targets = vec![match self.group {
-            Some(_) => UseTarget::Kafka(&self.broker),
-            None => UseTarget::Broker(&self.broker),
-        }];
+        let mut targets = vec![self.source.target()];
         match &self.consumer {
             Consumer::Runtime(handler) => targets.push(UseTarget::Service(&handler.service)),
             Consumer::Own(own) => targets.extend(own.uses.iter().filter_map(Use::target)),

@@ -20,9 +20,12 @@ use orlop_crds::{
     pod::Volume,
     release::{ReleasePhase, ReleaseRecord},
 };
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::claim_name;
+use super::{
+    claim_name,
+    shared::{self, OneNode},
+};
 use crate::{
     Invalid, Kind, Object, ObjectName, Observed,
     diagnosis::Cause,
@@ -30,7 +33,6 @@ use crate::{
         labels,
         metadata::label,
         pod_status::{has_ended, is_ready},
-        stable::fingerprint,
     },
     program::{
         configuration,
@@ -50,10 +52,12 @@ pub(crate) struct Mounter<'a> {
 impl Mounter<'_> {
     /// Claims to read for the plan: the declared ones, and those of the revisions in use.
     pub(crate) fn claim_names(&self, observed: &Observed) -> Vec<ObjectName> {
-        let earlier = self.claims_in_use(observed);
-        let earlier = earlier.map(|name| ObjectName::new(Kind::PersistentVolumeClaim, name));
+        let others = self
+            .claims_in_use(observed)
+            .chain(shared::claims(self.volumes));
+        let others = others.map(|name| ObjectName::new(Kind::PersistentVolumeClaim, name));
         let declared = super::claim_names(self.volumes, self.name);
-        declared.chain(earlier).collect()
+        declared.chain(others).collect()
     }
 
     fn claims_in_use<'a>(&self, observed: &'a Observed) -> impl Iterator<Item = &'a str> {
@@ -67,9 +71,7 @@ impl Mounter<'_> {
 
     /// Claims of the revision that a hold returns to. `None` without a hold.
     fn claims_instead<'a>(&self, observed: &'a Observed) -> Option<impl Iterator<Item = &'a str>> {
-        let hold = self.record.hold.as_ref()?;
-        // A revision with changed values may not be stored yet, but has the claims of the first one.
-        let first = hold.origin.as_ref().map_or(&hold.instead, |it| &it.instead);
+        let first = self.record.hold.as_ref()?.first_instead();
         Some(stored_claims(stored_pod(self.name, first, observed)?))
     }
 
@@ -155,6 +157,8 @@ pub(crate) struct ExclusiveClaims {
     wanted: BTreeSet<String>,
     /// Kind and name of the owner, as in the labels of its pods.
     owner: (&'static str, String),
+    /// The claim for one node that is not exclusive, because it is declared as shared.
+    pub(crate) one_node: OneNode,
 }
 
 impl ExclusiveClaims {
@@ -177,6 +181,7 @@ impl ExclusiveClaims {
         let all = declared.values().cloned().chain(earlier.map(str::to_owned));
         Self {
             all: all.collect(),
+            one_node: OneNode::new(mounter.volumes, observed),
             wanted,
             declared,
             owner: (mounter.kind.as_str(), mounter.name.to_owned()),
@@ -237,14 +242,13 @@ impl ExclusiveClaims {
         }
         let mut terms = Vec::new();
         for claim in written_claims(Some(pod)) {
-            // The name of a claim may be longer than that of a label.
-            let label = format!("{}{}", labels::WRITER_OF, fingerprint(&json!(claim)));
-            let label = BTreeMap::from([(label, "true".to_owned())]);
+            let label = BTreeMap::from([(labels::writer_of(claim), "true".to_owned())]);
             metadata
                 .labels
                 .get_or_insert_default()
                 .extend(label.clone());
-            terms.extend(self.all.contains(claim).then(|| PodAffinityTerm {
+            let is_exclusive = self.all.contains(claim) && self.one_node.claim() != Some(claim);
+            terms.extend(is_exclusive.then(|| PodAffinityTerm {
                 label_selector: Some(LabelSelector {
                     match_labels: Some(label),
                     ..LabelSelector::default()
@@ -260,6 +264,7 @@ impl ExclusiveClaims {
             }),
             ..Affinity::default()
         });
+        self.one_node.keep_together(template);
     }
 
     /// Keeps a revision at zero replicas while another pod may write to its claims. `stops_old_first`:
@@ -392,7 +397,12 @@ fn stored_pod<'a>(owner: &str, revision: &str, observed: &'a Observed) -> Option
 
 fn stored_claims(pod: &Value) -> impl Iterator<Item = &str> {
     let volumes = pod["volumes"].as_array().into_iter().flatten();
-    volumes.filter_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str())
+    let own = volumes.filter(|volume| {
+        volume["name"]
+            .as_str()
+            .is_none_or(|name| !name.starts_with(shared::PREFIX))
+    });
+    own.filter_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str())
 }
 
 /// Kind and name of what runs the pod. Unlike the name of a pod, it does not change.

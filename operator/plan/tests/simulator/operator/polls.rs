@@ -30,7 +30,8 @@ impl Polls {
             agents: _,
             // The simulated cluster has no NetworkPolicies.
             denied_port: _,
-            // All brokers of the simulator are RabbitMQ.
+            // All jobs of the simulator are in a RabbitMQ.
+            job_queues: _,
             kafka: _,
             // All its databases are PostgreSQL. `tests/kinds/mongodb` has a replica set with faults.
             mongodb: _,

@@ -135,6 +135,7 @@ pub(super) fn job_spec(
 
 fn template(platform: &ValidatedPlatform, job: &ValidatedJob, users: &Users) -> PodTemplateSpec {
     let JobComponent {
+        migrated_by: _,
         name,
         image,
         command,

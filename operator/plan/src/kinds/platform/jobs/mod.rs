@@ -29,7 +29,10 @@ use super::validate::ValidatedPlatform;
 use crate::{
     Kind, Object, ObjectName, Observed,
     engine::soon,
-    kube::{labels, metadata::label},
+    kube::{
+        labels,
+        metadata::{annotation, label},
+    },
     program::job,
 };
 
@@ -42,8 +45,10 @@ pub(super) struct Jobs<'a> {
 }
 
 impl<'a> Jobs<'a> {
+    /// `unmigrated`: the services whose migration has not succeeded.
     pub(super) fn new(
         platform: &'a ValidatedPlatform,
+        unmigrated: &BTreeSet<String>,
         recorded: Option<&'a AppPlatformStatus>,
         observed: &'a Observed,
         now: Timestamp,
@@ -52,7 +57,14 @@ impl<'a> Jobs<'a> {
         for job in &platform.jobs {
             // Two jobs with the same volume must not start in the same pass.
             let starting = declared.iter().filter_map(Runs::starting).collect();
-            declared.push(Runs::new(platform, job, recorded, observed, starting, now));
+            let migration = job
+                .declared
+                .migrated_by
+                .as_deref()
+                .filter(|service| unmigrated.contains(*service));
+            declared.push(Runs::new(
+                platform, job, recorded, observed, starting, migration, now,
+            ));
         }
         let jobs = observed.jobs();
         let in_progress = jobs.filter(|it| job::is_in_progress(it, observed, now));
@@ -134,8 +146,4 @@ fn request(job: &Job) -> Option<&str> {
 /// Whether a CronJob has created the Job. It applies its concurrency policy only to these.
 fn is_scheduled(job: &Job) -> bool {
     cron_job_of(job).is_some() && request(job).is_none()
-}
-
-fn annotation<'a>(metadata: &'a ObjectMeta, name: &str) -> Option<&'a str> {
-    metadata.annotations.as_ref()?.get(name).map(String::as_str)
 }

@@ -32,6 +32,8 @@ pub(super) struct Runs<'a> {
     pub(super) volumes: SingleWriter<'a>,
     /// Jobs of other jobs that this pass starts.
     others_starting: Vec<&'a Job>,
+    /// The service for whose migration each run waits.
+    awaited_migration: Option<&'a str>,
     pub(super) now: Timestamp,
 }
 
@@ -51,6 +53,7 @@ impl<'a> Runs<'a> {
         recorded: Option<&'a AppPlatformStatus>,
         observed: &'a Observed,
         others_starting: Vec<&'a Job>,
+        awaited_migration: Option<&'a str>,
         now: Timestamp,
     ) -> Self {
         let component = &job.declared.name;
@@ -75,6 +78,7 @@ impl<'a> Runs<'a> {
             observed,
             volumes: SingleWriter::of(platform, job, observed),
             others_starting,
+            awaited_migration,
             now,
         }
     }
@@ -120,7 +124,9 @@ impl<'a> Runs<'a> {
     fn must_hold(&self) -> bool {
         let mut jobs = self.jobs.iter();
         let has_other_run = jobs.any(|it| !is_scheduled(it) && !job::is_finished(it));
-        !self.volumes.is_empty() || has_other_run && !self.allows_concurrency()
+        self.awaited_migration.is_some()
+            || !self.volumes.is_empty()
+            || has_other_run && !self.allows_concurrency()
     }
 
     fn allows_concurrency(&self) -> bool {
@@ -178,6 +184,12 @@ impl<'a> Runs<'a> {
     /// What a suspended Job waits for, as the end of a sentence about the job.
     pub(super) fn waits_for(&self, job: &Job) -> Option<Cause> {
         let cause = |reason, message| Some(Cause::new(reason, message));
+        if let Some(service) = self.awaited_migration {
+            return cause(
+                Reason::Progressing,
+                format!("waits for the migration of '{service}'"),
+            );
+        }
         if let Some(used) = self.unready_component(job) {
             let message = format!("waits for '{used}' to be ready");
             return cause(Reason::DependencyNotReady, message);
@@ -234,6 +246,7 @@ impl<'a> Runs<'a> {
         }
         let is_replaced = self.job.declared.concurrency_policy() == ConcurrencyPolicy::Replace
             && job::is_active(job)
+            && self.awaited_migration.is_none()
             && self
                 .waiting()
                 .any(|it| self.unready_component(it).is_none());

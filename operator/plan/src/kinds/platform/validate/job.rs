@@ -59,6 +59,7 @@ fn revision(declared: &JobComponent) -> Result<Revision, serde_json::Error> {
             "concurrencyPolicy",
             "egress",
             "history",
+            "migratedBy",
             "startingDeadline",
             "suspend",
             "timeZone",
