@@ -49,6 +49,7 @@ jobs:
         - monitoring
         - outages
         - plans
+        - queues
         - releases
         - reshard
         - schema

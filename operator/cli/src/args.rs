@@ -79,6 +79,8 @@ pub(crate) enum Verb {
     Doctor(crate::doctor::Args),
     /// Write a first manifest with comments
     Init(Init),
+    /// Print a manifest for a Compose file, without Docker or a cluster
+    Import(crate::import::Args),
     /// Validate a manifest and print the objects that the operator creates, without a cluster
     Render(Render),
     /// Show what applying a manifest would change in the cluster, without a write
@@ -92,6 +94,9 @@ pub(crate) enum Verb {
     Why(Why),
     /// Show the logs of all pods of an application or a component, and follow them through releases
     Logs(crate::logs::Args),
+    /// Run a command in a new pod with the image, the variables and the files of a service or a worker pool
+    #[command(after_help = crate::console::HELP)]
+    Run(crate::console::Args),
     /// Show environments: their applications, the use of their quotas, and whether the next releases fit
     Env(crate::env::Args),
     /// Show the release of a new revision, and promote, abort, undo or pause it
@@ -112,6 +117,8 @@ pub(crate) enum Verb {
     /// Show the nodes and the hot keys of caches, and move their primaries
     #[command(subcommand, after_help = CACHE_HELP)]
     Cache(Cache),
+    /// Print the completions for a shell, for example by `source <(orlop completion bash)`
+    Completion { shell: clap_complete::Shell },
 }
 
 #[derive(clap::Args)]

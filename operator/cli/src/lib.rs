@@ -6,7 +6,7 @@
 //! `cache` shows the nodes and the hot keys of caches, and asks for failovers. `job` starts jobs and
 //! lists their runs. `db` shows, backs up and restores databases, and connects to them. `client` generates
 //! what the clients of an API need. `env` shows environments. `doctor` checks a cluster and the installation.
-//! `logs` shows what the pods print.
+//! `logs` shows what the pods print, and `run` starts a command beside them. `import` converts a Compose file.
 //!
 //! Results go to standard output, everything else to standard error. Scripts can rely on the exit codes:
 //! see [`Failure`].
@@ -16,12 +16,14 @@ mod args;
 mod cache;
 mod client;
 mod cluster;
+mod console;
 mod db;
 mod doctor;
 mod encoding;
 mod env;
 mod failure;
 mod forward;
+mod import;
 mod init;
 mod installed;
 mod job;
@@ -62,7 +64,7 @@ pub fn main(name: &'static str) -> ExitCode {
     let is_plan = verb.is_some_and(|verb| verb == "plan");
     let failed = |code| if is_plan { ExitCode::FAILURE } else { code };
     match parsed {
-        Ok(args) => run(args).unwrap_or_else(|failure| {
+        Ok(args) => run(args, name).unwrap_or_else(|failure| {
             eprintln!("{failure}");
             failed(failure.exit_code())
         }),
@@ -74,11 +76,14 @@ pub fn main(name: &'static str) -> ExitCode {
     }
 }
 
-fn run(args: Args) -> Result<ExitCode, Failure> {
+fn run(args: Args, name: &str) -> Result<ExitCode, Failure> {
     let connection = &args.connection;
     match args.verb {
         Verb::Plan(plan) => return cluster::block_on(plan::run(&plan, connection)),
         Verb::Db(verb) => return cluster::block_on(db::run(&verb, connection)),
+        Verb::Run(run) => return cluster::block_on(console::run(&run, connection)),
+        Verb::Completion { shell } => print_completions(shell, name),
+        Verb::Import(import) => import::run(&import),
         Verb::Init(init) => init::run(&init),
         Verb::Render(render) => render::run(&render, connection),
         Verb::Client(verb) => client::run(&verb),
@@ -94,4 +99,16 @@ fn run(args: Args) -> Result<ExitCode, Failure> {
         Verb::Cache(verb) => cluster::block_on(cache::run(&verb, connection)),
     }?;
     Ok(ExitCode::SUCCESS)
+}
+
+fn print_completions(shell: clap_complete::Shell, name: &str) -> Result<(), Failure> {
+    let mut script = Vec::new();
+    // A shell completes programs, and `kubectl orlop` is the program `kubectl-orlop`.
+    clap_complete::generate(
+        shell,
+        &mut Args::command(),
+        name.replace(' ', "-"),
+        &mut script,
+    );
+    Ok(output::print(&String::from_utf8_lossy(&script))?)
 }

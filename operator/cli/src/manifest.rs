@@ -103,7 +103,7 @@ pub(crate) fn read(files: &[PathBuf]) -> Result<Manifests, Failure> {
     validate(sources)
 }
 
-fn validate(sources: Vec<Source>) -> Result<Manifests, Failure> {
+pub(crate) fn validate(sources: Vec<Source>) -> Result<Manifests, Failure> {
     let (mut objects, mut others, mut mistakes) = (Vec::new(), Vec::new(), Vec::new());
     for source in &sources {
         if source.documents.is_empty() {
@@ -245,7 +245,7 @@ fn remove_server_fields(metadata: &mut Value) {
 }
 
 /// Returns the name of a file for messages, and its text.
-fn text(file: &Path) -> anyhow::Result<(String, String)> {
+pub(crate) fn text(file: &Path) -> anyhow::Result<(String, String)> {
     let mut bytes = Vec::new();
     let (name, read) = if file == Path::new("-") {
         let read = std::io::stdin().take(SIZE_MAX + 1).read_to_end(&mut bytes);

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
 
-pub(crate) use read::read;
+pub(crate) use read::{read, read_compose};
 
 /// A mistake in a text that makes it unreadable as YAML.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,12 +19,14 @@ pub(crate) struct Error {
 /// A value with the lines of all values in it.
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
-    line: usize,
-    content: Content,
+    pub(crate) line: usize,
+    pub(crate) content: Content,
+    /// Without its exclamation mark.
+    pub(crate) tag: Option<String>,
 }
 
 #[derive(Clone, Debug)]
-enum Content {
+pub(crate) enum Content {
     Scalar {
         value: Value,
         /// Text of a number or a boolean as the author wrote it.
@@ -35,10 +37,10 @@ enum Content {
 }
 
 #[derive(Clone, Debug)]
-struct Entry {
+pub(crate) struct Entry {
     /// Line of the name.
-    line: usize,
-    value: Node,
+    pub(crate) line: usize,
+    pub(crate) value: Node,
     /// Whether the entry comes from a merge key (`<<`). Another entry can replace it.
     is_merged: bool,
 }

@@ -5,6 +5,8 @@
     reason = "a failed assumption of a test must end it, also in functions that are no tests"
 )]
 
+mod compose;
+
 use std::{
     env, fs,
     path::PathBuf,
@@ -325,4 +327,17 @@ fn the_plugin_of_kubectl_is_the_same_program() {
         .output()
         .unwrap();
     assert!(text(&output.stdout).contains("Usage: kubectl orlop"));
+}
+
+#[test]
+fn bash_completes_a_verb() {
+    let folder = Folder::new("completion");
+    folder.write("script", folder.orlop(&["completion", "bash"]).stdout);
+    let complete = "source ./script; COMP_WORDS=(orlop rel); COMP_CWORD=1; _orlop orlop rel orlop; echo ${COMPREPLY[@]}";
+    let output = Command::new("bash")
+        .args(["-c", complete])
+        .current_dir(&folder.0)
+        .output()
+        .unwrap();
+    assert_eq!(text(&output.stdout), "release\n");
 }

@@ -4,7 +4,7 @@ use super::{Kind, Soak, variants};
 use crate::cargo::Profile;
 use crate::cluster::packages;
 use crate::test::{AT_ONCE, Needs, Priority, disruptions_of_broker};
-use crate::{cargo, conda, delivery, workspace};
+use crate::{cargo, conda, delivery, up, workspace};
 
 /// The soaks, as the command line and the scheduled workflow name them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -45,6 +45,8 @@ pub(super) enum Name {
     Outages,
     /// A hundred edits of the shop, compared with their plans
     Plans,
+    /// Workers of BullMQ, Bull, Sidekiq, Celery, RQ and a table, from zero and back
+    Queues,
     /// Releases with a killed operator, other sizes and workers with long jobs
     Releases,
     /// A cache that is resized under load, with optimised images
@@ -86,6 +88,7 @@ impl Name {
             Self::Monitoring => Kind::Tests(&MONITORING),
             Self::Outages => Kind::Tests(&OUTAGES),
             Self::Plans => Kind::Tests(&PLANS),
+            Self::Queues => Kind::Tests(&QUEUES),
             Self::Releases => Kind::Tests(&RELEASES),
             Self::Reshard => Kind::Tests(&RESHARD),
             Self::Schema => Kind::Tests(&SCHEMA),
@@ -242,6 +245,17 @@ const OUTAGES: Soak = Soak {
 
 const PLANS: Soak = Soak {
     tests: &["stories::plans::"],
+    ..LIVE
+};
+
+const QUEUES: Soak = Soak {
+    tests: &["stories::job_queues::"],
+    prepare: |_, _| {
+        up::with_images_of("orlop.dev/fixture-queues:1", Profile::Dev)?;
+        Ok(Vec::new())
+    },
+    // The stories mostly wait for delayed jobs and for idle workers.
+    at_once: 7,
     ..LIVE
 };
 

@@ -91,6 +91,7 @@ fn subject(name: Name) -> &'static str {
         Name::Monitoring => "charts operator/controller/src runtime-services/edge-metrics",
         Name::Outages => "operator/controller/src runtime-services/api/src examples/shop",
         Name::Plans => "operator/cli operator/plan/src",
+        Name::Queues => "operator/job-queues operator/plan/src/kinds/worker operator/*/src/protocols/job_queues*",
         Name::Releases => "operator/plan/src/release operator/plan/src/program runtime-services/worker/src",
         Name::Schema => "crds operator/schema",
         Name::Simulator => "operator/plan",

@@ -41,6 +41,7 @@ pages! {
     the_guide_mongodb_backups_works: "guides/mongodb-backups",
     the_guide_moving_works: "guides/moving",
     the_guide_releases_works: "guides/releases",
+    the_guide_job_queues_works: "guides/job-queues",
     the_guide_secrets_works: "guides/secrets",
     the_guide_workers_works: "guides/workers",
 }

@@ -34,3 +34,26 @@ pub(crate) async fn run(verb: &Release, connection: &Connection) -> Result<(), F
     };
     command::run(&request, target, &cluster).await
 }
+
+/// Name of the Deployment that gets the requests or the jobs of a service or a worker pool.
+pub(crate) async fn active_revision(name: &str, cluster: &Cluster) -> Result<String, Failure> {
+    let target = target::find(name, cluster).await?;
+    let has_started = target
+        .record
+        .release
+        .as_ref()
+        .is_none_or(|release| !release.is_first());
+    match target
+        .record
+        .active_revision
+        .as_ref()
+        .filter(|_| has_started)
+    {
+        Some(revision) => Ok(format!("{}-{revision}", target.name())),
+        None => Err(Failure::NotReady(format!(
+            "{} has not started: `orlop why {}` says why",
+            target.title(),
+            target.name()
+        ))),
+    }
+}

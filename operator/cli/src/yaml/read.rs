@@ -18,9 +18,25 @@ const TAB: &str = "a tab must not indent a line: use spaces";
 
 /// Reads all documents that have content.
 pub(crate) fn read(text: &str) -> Result<Vec<Node>, Error> {
+    read_as(Dialect::Kubectl, text)
+}
+
+pub(crate) fn read_compose(text: &str) -> Result<Vec<Node>, Error> {
+    read_as(Dialect::Compose, text)
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Dialect {
+    Kubectl,
+    /// Each scalar but null stays the text that was written, and a merge key replaces no entry.
+    Compose,
+}
+
+fn read_as(dialect: Dialect, text: &str) -> Result<Vec<Node>, Error> {
     let mut options = Options::default();
     options.set_emit_comments(false);
     let mut reader = Reader {
+        dialect,
         text,
         events: Parser::new_from_str_with_options(text, options),
         anchors: BTreeMap::new(),
@@ -46,6 +62,7 @@ pub(crate) fn read(text: &str) -> Result<Vec<Node>, Error> {
 }
 
 struct Reader<'a> {
+    dialect: Dialect,
     text: &'a str,
     events: Parser<'a, StrInput<'a>>,
     /// By the number that the parser gives to each anchor.
@@ -73,10 +90,15 @@ impl<'a> Reader<'a> {
     fn node(&mut self, event: Event<'a>, span: &Span) -> Result<Node, Error> {
         let line = span.start.line();
         let error = |message: String| Error { line, message };
+        let tag = event.tag().map(|tag| tag.suffix().to_owned());
         let (anchor, content) = match event {
             Event::Scalar(text, style, anchor, tag) => {
                 let is_plain = style == ScalarStyle::Plain;
-                let value = scalar::resolve(&text, is_plain, tag.as_deref()).map_err(error)?;
+                let value = match scalar::resolve(&text, is_plain, tag.as_deref()) {
+                    Ok(Value::Null) => Value::Null,
+                    _ if self.dialect == Dialect::Compose => Value::from(&*text),
+                    resolved => resolved.map_err(error)?,
+                };
                 let is_converted = value.is_number() || value.is_boolean();
                 let written = is_converted.then(|| text.into_owned());
                 (anchor, Content::Scalar { value, written })
@@ -92,7 +114,7 @@ impl<'a> Reader<'a> {
             }
             _ => return Err(error("expected a value".to_owned())),
         };
-        let node = Node { line, content };
+        let node = Node { line, content, tag };
         if anchor > 0 {
             let copy = copy(&node, &mut self.copies, line)?;
             self.anchors.insert(anchor, copy);
@@ -127,7 +149,12 @@ impl<'a> Reader<'a> {
             let (event, span) = self.next_inside()?;
             let value = self.node(event, &span)?;
             if is_merge {
+                let mut own = BTreeMap::new();
+                if self.dialect == Dialect::Compose {
+                    own.append(&mut entries);
+                }
                 merge(&mut entries, value)?;
+                entries.append(&mut own);
                 continue;
             }
             let name = name_of(name)?;

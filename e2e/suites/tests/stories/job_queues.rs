@@ -1,0 +1,311 @@
+//! Workers follow the jobs that real libraries keep in a cache or in a database.
+
+use std::{collections::BTreeSet, ops::Range, time::Duration};
+
+use anyhow::{Result, ensure};
+use k8s_openapi::api::core::v1::Pod;
+use kube::api::ListParams;
+use orlop_crds::WorkerPool;
+use orlop_suites::{
+    JobLedger, TestNamespace, WAIT_MAX, eventually, figure_seconds, in_namespace, wait_for_reason,
+    with,
+};
+use serde_json::{Value, json};
+use tokio::time::Instant;
+
+/// Workers are stopped one to one and a half minutes after the last job.
+const IDLE_WITHIN: Duration = Duration::from_mins(5);
+/// Longer than that, together with the time for which a worker that stops can finish its jobs.
+const LONG_JOB_MILLIS: u32 = 150_000;
+const WORKERS_MAX: usize = 3;
+const POSTGRES: &str = "PostgreSQL";
+const QUERY: &str = "select count(*) filter (where not taken), count(*) filter (where taken) from mails where due <= now();";
+const QUERY_FIELD: &str = "/spec/workers/0/source/postgres/query";
+
+#[tokio::test]
+async fn a_wrong_queue_is_reported_and_the_right_one_is_listed_and_gets_workers() -> Result<()> {
+    in_namespace("bullmq-short", async |namespace| {
+        let pool = Pool::start(namespace, "BullMQ").await?;
+        namespace
+            .start(&with(
+                pool.app.clone(),
+                "/spec/workers/0/source/redis/queues",
+                json!(["mail"]),
+            )?)
+            .await?;
+        eventually(WAIT_MAX, "the application names both queues", async || {
+            let status = namespace
+                .kubectl("get appplatform app -o jsonpath={.status.conditions}")
+                .await?;
+            ensure!(
+                status.contains(
+                    "no queue 'mail' has appeared in cache 'app-store', which has 'mails'"
+                ),
+                "{status}"
+            );
+            Ok(())
+        })
+        .await?;
+        pool.lists_and_runs_waiting_jobs().await
+    })
+    .await
+}
+
+#[tokio::test]
+async fn a_query_can_neither_write_nor_run_for_long_and_a_right_one_gets_workers() -> Result<()> {
+    in_namespace("table-short", async |namespace| {
+        let pool = Pool::start(namespace, POSTGRES).await?;
+        for (query, message) in [
+            ("select id from mails for update", "read-only transaction"),
+            ("select 1 from pg_sleep(60)", "statement timeout"),
+        ] {
+            let wrong = with(pool.app.clone(), QUERY_FIELD, json!(query))?;
+            namespace.apply(&wrong).await?;
+            wait_for_reason(
+                namespace,
+                &wrong,
+                "StatisticsMissing",
+                &[message, "source.postgres.query"],
+                WAIT_MAX,
+            )
+            .await?;
+        }
+        pool.lists_and_runs_waiting_jobs().await
+    })
+    .await
+}
+
+macro_rules! libraries {
+    ($($name:ident: $library:expr,)*) => {$(
+        #[tokio::test]
+        #[ignore = "waits for idle workers: cargo xtask soak queues"]
+        async fn $name() -> Result<()> {
+            in_namespace(&$library.to_lowercase(), async |namespace| {
+                Pool::start(namespace, $library).await?.runs_a_thousand_jobs().await
+            })
+            .await
+        }
+    )*};
+}
+
+libraries! {
+    a_thousand_jobs_of_bullmq_run_once: "BullMQ",
+    a_thousand_jobs_of_bull_run_once: "Bull",
+    a_thousand_jobs_of_sidekiq_run_once: "Sidekiq",
+    a_thousand_jobs_of_celery_run_once: "Celery",
+    a_thousand_jobs_of_rq_run_once: "RQ",
+    a_thousand_jobs_of_a_table_run_once: POSTGRES,
+}
+
+/// The pool `app-mails`, whose jobs report to a ledger.
+struct Pool<'a> {
+    namespace: &'a TestNamespace,
+    library: &'static str,
+    /// The command of a worker. With further arguments it adds jobs.
+    command: [&'static str; 3],
+    app: Value,
+    ledger: JobLedger,
+}
+
+impl<'a> Pool<'a> {
+    async fn start(namespace: &'a TestNamespace, library: &'static str) -> Result<Self> {
+        let (image, command, queues) = match library {
+            "Sidekiq" => (
+                "queues",
+                ["/usr/bin/ruby", "/app/mails.rb", library],
+                json!(["mails", "urgent"]),
+            ),
+            "Celery" | "RQ" => (
+                "queues",
+                ["/usr/bin/python3", "/app/mails.py", library],
+                json!(["mails"]),
+            ),
+            _ => (
+                "jobs",
+                ["/usr/bin/node", "/app/queues.js", library],
+                json!(["mails"]),
+            ),
+        };
+        let (list, store, source) = if library == POSTGRES {
+            (
+                "databases",
+                json!({"name": "store", "postgres": {}}),
+                json!({"postgres": {"database": "store", "query": QUERY}}),
+            )
+        } else {
+            let valkey = json!({"mode": "Replicated", "replicasPerShard": 0, "memory": "32Mi"});
+            let cache = json!({"name": "store", "valkey": valkey, "proxy": {"replicas": 1}});
+            (
+                "caches",
+                cache,
+                json!({"redis": {"cache": "store", "library": library, "queues": queues}}),
+            )
+        };
+        let app = json!({
+            "apiVersion": "orlop.dev/v1alpha1", "kind": "AppPlatform", "metadata": {"name": "app"},
+            "spec": {
+                list: [store],
+                "services": [{
+                    "name": "ledger", "image": "orlop.dev/fixture-jobs:1", "args": ["/app/ledger.js"],
+                    "port": 3000, "replicas": 1,
+                }],
+                "workers": [{
+                    "name": "mails", "source": source, "image": format!("orlop.dev/fixture-{image}:1"),
+                    "command": command, "uses": [{"name": "ledger"}],
+                    "scale": {"max": WORKERS_MAX, "drainWithin": "10s"},
+                }],
+            },
+        });
+        namespace.start(&app).await?;
+        let ledger = JobLedger::of(namespace).await?;
+        Ok(Self {
+            namespace,
+            library,
+            command,
+            app,
+            ledger,
+        })
+    }
+
+    async fn lists_and_runs_waiting_jobs(&self) -> Result<()> {
+        let stopped = with(self.app.clone(), "/spec/workers/0/scale", Value::Null)?;
+        self.namespace
+            .start(&with(stopped, "/spec/workers/0/replicas", json!(0))?)
+            .await?;
+        self.has_workers(0).await?;
+        self.add(0..40, 0, 0).await?;
+        self.add(40..50, 0, 3600).await?;
+        let listed = self.namespace.orlop_queue(&["list"]).await?;
+        ensure!(listed["items"][0]["ready"] == 40, "{listed}");
+        self.namespace.apply(&self.app).await?;
+        self.has_workers(WORKERS_MAX).await?;
+        self.have_run_once(40).await
+    }
+
+    async fn runs_a_thousand_jobs(&self) -> Result<()> {
+        // The first worker runs until it has left a trace of its queue.
+        eventually(IDLE_WITHIN, "the queue has appeared", async || {
+            let status = self
+                .namespace
+                .api::<WorkerPool>()
+                .get("app-mails")
+                .await?
+                .status;
+            ensure!(
+                status
+                    .as_ref()
+                    .is_some_and(|status| status.warning.is_none()),
+                "{status:?}"
+            );
+            Ok(())
+        })
+        .await?;
+        self.has_workers(0).await?;
+        let added = Instant::now();
+        self.add(0..1, 0, 60).await?;
+        self.has_workers(1).await?;
+        // Celery keeps delayed tasks in the memory of a worker.
+        ensure!(
+            self.library == "Celery" || added.elapsed() > Duration::from_secs(29),
+            "a worker has started early"
+        );
+        self.have_run_once(1).await?;
+
+        let millis = if self.library == "Sidekiq" { 1000 } else { 200 };
+        self.add(1..800, millis, 0).await?;
+        self.has_workers(WORKERS_MAX).await?;
+        self.add(800..999, millis, 30).await?;
+        let old = self.workers().await?;
+        ensure!(
+            self.ledger.report().await?.done < 999,
+            "the release has no load"
+        );
+        let variable = json!([{"name": "REVISION", "value": "2"}]);
+        self.namespace
+            .start(&with(self.app.clone(), "/spec/workers/0/env", variable)?)
+            .await?;
+        eventually(WAIT_MAX, "the old workers have ended", async || {
+            let now = self.workers().await?;
+            ensure!(now.is_disjoint(&old), "there are {now:?}");
+            Ok(())
+        })
+        .await?;
+        self.have_run_once(999).await?;
+
+        let before = self.workers().await?;
+        self.add(999..1000, LONG_JOB_MILLIS, 0).await?;
+        let during = eventually(
+            IDLE_WITHIN,
+            "the long job has ended, or a worker",
+            async || {
+                let workers = self.workers().await?;
+                let is_done = self.ledger.report().await?.done == 1000;
+                ensure!(is_done || !before.is_subset(&workers), "the job runs");
+                Ok((!is_done).then_some(workers))
+            },
+        );
+        let during = during.await?;
+        ensure!(
+            during.is_none(),
+            "{before:?} have become {during:?} during a long job"
+        );
+        let ended = Instant::now();
+        self.has_workers(0).await?;
+        figure_seconds(
+            &format!(
+                "job-queues.{}.last-job-to-zero",
+                self.library.to_lowercase()
+            ),
+            ended.elapsed(),
+        );
+        self.have_run_once(1000).await
+    }
+
+    /// Adds jobs with these numbers, as a user does from a console.
+    async fn add(&self, jobs: Range<u32>, millis: u32, delay_secs: u32) -> Result<()> {
+        let numbers = [jobs.start, jobs.end - jobs.start, millis, delay_secs]
+            .map(|number| number.to_string());
+        let run = ["run", "app/mails", "-n", self.namespace.name(), "--"].into_iter();
+        let arguments: Vec<_> = run
+            .chain(self.command)
+            .chain(numbers.iter().map(String::as_str))
+            .collect();
+        self.namespace
+            .cluster
+            .orlop_succeeds(&arguments)
+            .await
+            .map(drop)
+    }
+
+    async fn have_run_once(&self, jobs: u64) -> Result<()> {
+        let report = eventually(IDLE_WITHIN, format!("{jobs} jobs are done"), async || {
+            let report = self.ledger.report().await?;
+            ensure!(report.done == jobs, "{report:?}");
+            Ok(report)
+        });
+        let report = report.await?;
+        ensure!(report.repeated == 0, "{report:?}");
+        Ok(())
+    }
+
+    async fn has_workers(&self, count: usize) -> Result<()> {
+        eventually(IDLE_WITHIN, format!("{count} workers exist"), async || {
+            let workers = self.workers().await?;
+            ensure!(workers.len() == count, "there are {workers:?}");
+            Ok(())
+        })
+        .await
+    }
+
+    async fn workers(&self) -> Result<BTreeSet<String>> {
+        let of_pool =
+            ListParams::default().labels("orlop.dev/owner-kind=WorkerPool,orlop.dev/revision");
+        let pods = self
+            .namespace
+            .api::<Pod>()
+            .list(&of_pool)
+            .await?
+            .into_iter();
+        Ok(pods.filter_map(|pod| pod.metadata.name).collect())
+    }
+}

@@ -1,0 +1,184 @@
+//! `orlop run`: a command in a new pod, such as the console of a framework.
+//!
+//! `kubectl exec` needs a running pod, which an idle pool lacks. The command would also share the memory limit of a
+//! server, and end with the next release. This verb copies the pod of the active revision instead, so that the
+//! command has the same image, variables, files and network policies, but gets no requests.
+
+mod pod;
+mod streams;
+
+use std::{io::IsTerminal as _, process::ExitCode, time::Duration};
+
+use anyhow::{Context as _, anyhow, bail};
+use k8s_openapi::api::{
+    apps::v1::Deployment,
+    core::v1::{ContainerState, Pod},
+};
+use kube::{
+    Api, ResourceExt as _,
+    api::{DeleteParams, PostParams},
+};
+use tokio::signal::unix::{SignalKind, signal};
+
+use crate::{
+    Failure,
+    args::{self, Connection},
+    cluster::{Cluster, read_again},
+    forward::step,
+    release,
+    terminal::printable,
+};
+
+pub(crate) const HELP: &str = "\
+The command replaces the entry point of the image, and its exit code is that of `orlop run`. It gets a
+terminal if input and output are one. What it prints is also in the logs of the cluster.
+
+It needs the permissions to create, get and delete pods, to get pods/log, and to get and create pods/attach.";
+
+/// Enough for a new node and a large image.
+const START_MAX: Duration = Duration::from_mins(10);
+/// The kubelet reports the end of a container within seconds.
+const END_MAX: Duration = Duration::from_secs(30);
+
+#[derive(clap::Args)]
+pub(crate) struct Args {
+    /// APPLICATION/COMPONENT, or the name of a service or a worker pool
+    name: String,
+    /// Keep the entry point of the image, and give it the words as arguments
+    #[arg(long)]
+    keep_entrypoint: bool,
+    /// Time after which Kubernetes stops the pod, also if this program was killed
+    #[arg(long, default_value = "12h", value_parser = args::duration)]
+    timeout: Duration,
+    /// Program and its arguments
+    #[arg(last = true, required = true)]
+    command: Vec<String>,
+}
+
+/// The pod of one command.
+struct Console {
+    pods: Api<Pod>,
+    name: String,
+    container: String,
+    has_terminal: bool,
+}
+
+pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<ExitCode, Failure> {
+    let cluster = Cluster::connect(connection).await?;
+    let revision = release::active_revision(&args.name, &cluster).await?;
+    let deployments = Api::<Deployment>::namespaced(cluster.client(), cluster.namespace());
+    let deployment = step(
+        &format!("read the Deployment {revision}"),
+        deployments.get(&revision),
+    )
+    .await?;
+    let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
+    let (pod, container) =
+        pod::like(deployment, args, has_terminal).context("the Deployment has no container")?;
+
+    let sessions = Cluster::connect_for_sessions(connection).await?;
+    let pods = Api::<Pod>::namespaced(sessions.client(), cluster.namespace());
+    let listen = |kind| signal(kind).context("failed to wait for signals");
+    let mut signals = [
+        listen(SignalKind::interrupt())?,
+        listen(SignalKind::terminate())?,
+        listen(SignalKind::hangup())?,
+    ];
+    let name = step("create a pod", pods.create(&PostParams::default(), &pod))
+        .await?
+        .name_any();
+    let console = Console {
+        pods,
+        name,
+        container,
+        has_terminal,
+    };
+    let interrupted =
+        futures::future::select_all(signals.iter_mut().map(|signal| Box::pin(signal.recv())));
+    let (result, may_go_on) = tokio::select! {
+        ended = Box::pin(console.attend()) => ended,
+        _ = interrupted => (Err(anyhow!("the command was interrupted")), false),
+    };
+    let name = &console.name;
+    if may_go_on {
+        eprintln!(
+            "the command may still run: `kubectl logs --follow {name}` shows it, and `kubectl delete pod {name}` ends it"
+        );
+    } else if let Err(error) = step(
+        &format!("delete the pod {name}"),
+        console.pods.delete(name, &DeleteParams::default()),
+    )
+    .await
+    {
+        Failure::warn(&error);
+    }
+    Ok(result?)
+}
+
+impl Console {
+    /// Returns the result, and whether the command may still run. A lost connection must not stop a script halfway.
+    async fn attend(&self) -> (anyhow::Result<ExitCode>, bool) {
+        let has_started = |state: ContainerState| state.waiting.is_none().then_some(());
+        if let Err(error) = self.wait_for("start", START_MAX, has_started).await {
+            return (Err(error), false);
+        }
+        let ended = async {
+            streams::connect(self).await?;
+            self.wait_for("end", END_MAX, |state| state.terminated)
+                .await
+        };
+        match ended.await {
+            Ok(end) => {
+                if let Some(reason) = end
+                    .reason
+                    .filter(|reason| !["Completed", "Error"].contains(&reason.as_str()))
+                {
+                    eprintln!(
+                        "{}",
+                        printable(&format!("{reason} {}", end.message.unwrap_or_default()))
+                    );
+                }
+                (
+                    Ok(u8::try_from(end.exit_code).map_or(ExitCode::FAILURE, ExitCode::from)),
+                    false,
+                )
+            }
+            Err(error) => (Err(error), true),
+        }
+    }
+
+    /// Waits until `reached` returns something for the state of the container, and shows what is in its way.
+    async fn wait_for<T>(
+        &self,
+        event: &str,
+        limit: Duration,
+        reached: impl Fn(ContainerState) -> Option<T>,
+    ) -> anyhow::Result<T> {
+        let wait = async {
+            let mut shown = None;
+            loop {
+                let pod =
+                    read_again(async || step("read the pod", self.pods.get(&self.name)).await)
+                        .await?;
+                let status = pod.status.unwrap_or_default();
+                let main = status
+                    .container_statuses
+                    .iter()
+                    .flatten()
+                    .find(|container| container.name == self.container);
+                if let Some(result) = main.and_then(|main| reached(main.state.clone()?)) {
+                    return Ok(result);
+                }
+                let obstacle = pod::obstacle(&status).map(|text| printable(&text));
+                if status.phase.as_deref() == Some("Failed") {
+                    bail!("the pod has failed: {}", obstacle.unwrap_or_default());
+                }
+                if let Some(text) = obstacle.as_ref().filter(|_| obstacle != shown) {
+                    eprintln!("the pod {} waits: {text}", self.name);
+                }
+                shown = obstacle;
+            }
+        };
+        crate::forward::step_within(limit, &format!("see the {event} of the command"), wait).await
+    }
+}

@@ -1,0 +1,318 @@
+//! Volumes, mounted files, `configs` and `secrets`.
+//!
+//! A file, or a read-only folder of files, is configuration and is copied. Any other folder is data and gets a claim.
+
+use std::{
+    collections::BTreeMap,
+    fs,
+    io::{self, Read as _},
+    os::unix::fs::PermissionsExt as _,
+    path::Path,
+};
+
+use serde_json::{Value, json};
+
+use super::{
+    Notes,
+    compose::{Item, Place, Project},
+    container::{Container, Names, quantity},
+    values::{Files, Values, valid_key},
+};
+use crate::Failure;
+
+pub(super) const SHARED_VOLUME: &str = "files";
+pub(super) const SIZE: &str = "10Gi";
+/// A ConfigMap has room for 1 MiB.
+const FILES_BYTES_MAX: usize = 900 << 10;
+/// Folders of the machine itself, such as that of Docker's socket.
+const OF_MACHINE: [&str; 8] = [
+    "/dev", "/etc", "/lib", "/proc", "/run", "/sys", "/usr", "/var/run",
+];
+
+pub(super) struct Mount {
+    path: String,
+    place: Place,
+    content: Content,
+}
+
+enum Content {
+    /// The name of a volume or the path of a folder, by which two programs mean the same files.
+    Data(String),
+    /// The field of a volume with its value.
+    Other(&'static str, Value),
+}
+
+impl Mount {
+    pub(super) fn data(&self) -> Option<&str> {
+        match &self.content {
+            Content::Data(source) => Some(source),
+            Content::Other(..) => None,
+        }
+    }
+}
+
+pub(super) fn take(
+    container: &mut Container,
+    project: &Project,
+    values: &mut Values,
+    notes: &Notes,
+) -> Result<Vec<Mount>, Failure> {
+    let mut mounts: Vec<Mount> = Vec::new();
+    let mut add = |path: &str, item: &Item, content: Option<Content>| {
+        // The mount of a later file replaces that of an earlier one.
+        let path = path.trim_end_matches('/').to_owned();
+        mounts.retain(|mount| mount.path != path);
+        mounts.extend(content.map(|content| Mount {
+            path,
+            place: item.place.clone(),
+            content,
+        }));
+    };
+    let in_memory = || Some(Content::Other("scratch", json!({"memory": true})));
+    for entry in container.rest.take("volumes").items() {
+        let parts: Vec<_> = entry
+            .text()
+            .map(|text| text.split(':').collect())
+            .unwrap_or_default();
+        let (source, target, is_read_only) = match parts[..] {
+            [] => (
+                entry.text_of("source"),
+                entry.text_of("target").unwrap_or_default(),
+                entry.entry("read_only").is_some_and(Item::is_true),
+            ),
+            [target] => (None, target, false),
+            [source, target, ref options @ ..] => (
+                Some(source),
+                target,
+                options.concat().split(',').any(|option| option == "ro"),
+            ),
+        };
+        if entry
+            .entry("volume")
+            .and_then(|volume| volume.entry("subpath"))
+            .is_some()
+        {
+            notes.add(
+                &entry.place,
+                "`subpath` is dropped, so the program sees the whole volume",
+            );
+        }
+        let content = match source {
+            _ if !target.starts_with('/') => {
+                return Err(entry
+                    .place
+                    .mistake("a volume must have an absolute path in the container"));
+            }
+            None if entry.text_of("type") == Some("tmpfs") => in_memory(),
+            None => {
+                notes.add(&entry.place, "this volume without a name is dropped: the folder has the files of the image, and ends with its pod");
+                None
+            }
+            Some(source) => of_source(source, is_read_only, entry, values, notes),
+        };
+        add(target, entry, content);
+    }
+    for entry in container.rest.take("tmpfs").items() {
+        add(
+            entry
+                .text()
+                .unwrap_or_default()
+                .split(':')
+                .next()
+                .unwrap_or_default(),
+            entry,
+            in_memory(),
+        );
+    }
+    if let Some(size) = container.parsed("shm_size", quantity, notes) {
+        add(
+            "/dev/shm",
+            &container.rest,
+            Some(Content::Other(
+                "scratch",
+                json!({"memory": true, "size": size}),
+            )),
+        );
+    }
+    for (list, folder) in [("secrets", "/run/secrets"), ("configs", "/")] {
+        for entry in container.rest.take(list).items() {
+            let name = entry.text().or(entry.text_of("source")).unwrap_or_default();
+            let path = Path::new(folder).join(entry.text_of("target").unwrap_or(name));
+            let content = declared(list, name, project, values);
+            let content = content
+                .map_err(|error| notes.add(&entry.place, format!("'{name}' is dropped: {error}")));
+            add(&path.to_string_lossy(), entry, content.ok());
+        }
+    }
+    Ok(mounts)
+}
+
+fn of_source(
+    source: &str,
+    is_read_only: bool,
+    entry: &Item,
+    values: &mut Values,
+    notes: &Notes,
+) -> Option<Content> {
+    let (place, path) = (&entry.place, entry.place.path(source));
+    let is_bound = source.starts_with(['.', '/', '~']) || entry.text_of("type") == Some("bind");
+    let dropped = |why: &dyn std::fmt::Display| {
+        notes.add(place, format!("the mount of {source} is dropped: {why}"));
+    };
+    if source == "/"
+        || OF_MACHINE
+            .iter()
+            .any(|folder| Path::new(source).starts_with(folder))
+    {
+        dropped(&"a pod cannot use the files of its machine");
+        return None;
+    }
+    if is_bound && (path.join("Dockerfile").exists() || source.trim_end_matches('/') == ".") {
+        dropped(&"it seems to have the source code, which belongs in the image");
+        return None;
+    }
+    let is_file = path.is_file() || !path.exists() && path.extension().is_some();
+    if is_bound && (is_read_only || is_file) {
+        match copied(&path, values) {
+            Ok(content) => {
+                notes.add(place, format!("{source} is copied, and is read-only"));
+                return Some(content);
+            }
+            Err(error) if is_file => {
+                dropped(&error);
+                return None;
+            }
+            Err(error) => notes.add(place, format!("{source} is not copied: {error}")),
+        }
+    }
+    if is_read_only {
+        notes.add(place, "this volume can be written");
+    }
+    Some(Content::Data(if is_bound {
+        format!("./{}", path.components().as_path().display())
+    } else {
+        source.to_owned()
+    }))
+}
+
+fn read(file: &Path) -> io::Result<Vec<u8>> {
+    if !fs::metadata(file)?.is_file() {
+        return Err(io::Error::other(format!(
+            "{} is not a plain file",
+            file.display()
+        )));
+    }
+    let mut content = Vec::new();
+    fs::File::open(file)?
+        .take(FILES_BYTES_MAX as u64 + 1)
+        .read_to_end(&mut content)?;
+    fits(content.len()).map(|()| content)
+}
+
+fn fits(bytes: usize) -> io::Result<()> {
+    (bytes <= FILES_BYTES_MAX)
+        .then_some(())
+        .ok_or_else(|| io::Error::other("it has more than 900 KiB"))
+}
+
+fn copied(path: &Path, values: &mut Values) -> io::Result<Content> {
+    let name = |path: &Path| {
+        path.file_name()
+            .unwrap_or_default()
+            .to_string_lossy()
+            .into_owned()
+    };
+    let (mut files, mut source, mut bytes) = (Files::new(), json!({}), 0);
+    let paths = if path.is_dir() {
+        fs::read_dir(path)?
+            .map(|entry| Ok(entry?.path()))
+            .collect::<io::Result<_>>()?
+    } else {
+        source["key"] = json!(valid_key(&name(path)));
+        vec![path.to_owned()]
+    };
+    for file in paths.iter().filter(|file| !file.ends_with("__pycache__")) {
+        let (key, content) = (valid_key(&name(file)), read(file)?);
+        if path.is_dir() && key != name(file) {
+            return Err(io::Error::other(format!(
+                "no ConfigMap can have the name of {}",
+                file.display()
+            )));
+        }
+        bytes += key.len() + content.len();
+        fits(bytes)?;
+        if fs::metadata(file)?.permissions().mode() & 0o100 != 0 {
+            source["executable"] = json!(true);
+        }
+        files.insert(key, content);
+    }
+    if files.is_empty() {
+        return Err(io::Error::other("it is empty"));
+    }
+    let (field, object) = values.files(&name(path), files);
+    source["name"] = json!(object);
+    Ok(Content::Other(field, source))
+}
+
+/// An entry of the project's `secrets` or `configs`.
+fn declared(list: &str, name: &str, project: &Project, values: &mut Values) -> io::Result<Content> {
+    let missing = || {
+        io::Error::other(format!(
+            "the project's `{list}` have no file, variable or content for it"
+        ))
+    };
+    let entry = project
+        .rest
+        .entry(list)
+        .and_then(|all| all.entry(name))
+        .ok_or_else(missing)?;
+    let of_variable = || {
+        project
+            .variables
+            .get(entry.text_of("environment")?)
+            .map(String::as_str)
+    };
+    let content = match entry.text_of("file") {
+        Some(file) => read(&entry.place.path(file))?,
+        None => entry
+            .text_of("content")
+            .or_else(of_variable)
+            .ok_or_else(missing)?
+            .into(),
+    };
+    if list == "secrets" {
+        return Ok(Content::Other("secret", values.secret(name, &content)));
+    }
+    let (field, object) = values.files(name, [(valid_key(name), content)].into());
+    Ok(Content::Other(
+        field,
+        json!({"name": object, "key": valid_key(name)}),
+    ))
+}
+
+/// The volumes of one program. `shared` has the folder of each source that several pods need.
+pub(super) fn volumes(
+    mounts: &[Mount],
+    shared: &BTreeMap<String, String>,
+    notes: &Notes,
+) -> Vec<Value> {
+    let mut names = Names::default();
+    let volumes = mounts.iter().map(|Mount { path, place, content }| {
+        let (field, source) = match content {
+            Content::Other(field, source) => (*field, source.clone()),
+            Content::Data(source) => {
+                notes.add(place, format!("guess: {SIZE} are enough for {path}, which starts without your files and without those of the image"));
+                match shared.get(source) {
+                    Some(folder) => ("shared", json!({"name": SHARED_VOLUME, "folder": folder})),
+                    None => ("claim", json!({"size": SIZE})),
+                }
+            }
+        };
+        json!({"name": names.unique(last_part(path)), "path": path, field: source})
+    });
+    volumes.collect()
+}
+
+pub(super) fn last_part(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}

@@ -1,0 +1,163 @@
+//! `orlop import`.
+
+use std::{fs, os::unix::fs::PermissionsExt as _};
+
+use base64::{Engine as _, prelude::BASE64_STANDARD};
+use serde_json::{Value, json};
+
+use crate::{Folder, text};
+
+/// Imports these files, checks that the result can be rendered, and returns the manifest and the notes.
+fn import(folder: &Folder, files: &[(&str, &str)]) -> (String, String) {
+    for (name, content) in files {
+        fs::create_dir_all(folder.0.join(name).parent().unwrap()).unwrap();
+        folder.write(name, content);
+    }
+    let imported = folder.orlop(&["import", "--name", "shop", "--values", "values.yaml"]);
+    let (manifest, notes) = (
+        text(&imported.stdout).to_owned(),
+        text(&imported.stderr).to_owned(),
+    );
+    assert!(imported.status.success(), "{manifest}{notes}");
+    folder.write("app.yaml", &manifest);
+    let rendered = folder.orlop(&["render", "-f", "app.yaml"]);
+    assert!(
+        rendered.status.success(),
+        "{manifest}{}",
+        text(&rendered.stderr)
+    );
+    (manifest, notes)
+}
+
+fn spec(manifest: &str) -> Value {
+    serde_saphyr::from_str::<Value>(manifest).unwrap()["spec"].take()
+}
+
+#[test]
+fn a_usual_application_gets_tiers_a_pool_one_migration_and_a_note_for_each_guess() {
+    let folder = Folder::new("import-shop");
+    let files = [
+        ("compose.yaml", include_str!("shop.yaml")),
+        (
+            ".env",
+            "DB_PASSWORD=word-of-db\nSECRET_KEY='word-$of-shop'\n",
+        ),
+        ("search.conf", "language = en\n"),
+    ];
+    let (manifest, notes) = import(&folder, &files);
+    assert_eq!(format!("{manifest}\n{notes}"), include_str!("shop.txt"));
+    let values = folder.0.join("values.yaml");
+    assert_eq!(
+        fs::metadata(&values).unwrap().permissions().mode() & 0o777,
+        0o600
+    );
+    assert!(
+        fs::read_to_string(values)
+            .unwrap()
+            .contains(&BASE64_STANDARD.encode("word-$of-shop"))
+    );
+    assert_eq!(
+        folder
+            .orlop(&["import", "--values", "values.yaml"])
+            .status
+            .code(),
+        Some(1)
+    );
+}
+
+#[test]
+fn later_files_extend_replace_and_remove_what_earlier_ones_have() {
+    let base = "services: {common: {image: acme/web, env_file: web.env, environment: [A=base, B=base, C=base]}}";
+    let first = "
+include: [parts/other.yaml]
+services:
+  web:
+    extends: {file: parts/base.yaml, service: common}
+    command: [first]
+    ports: ['80:3000']
+    volumes: ['one:/data']
+    environment: {B: first}";
+    let second = "
+services:
+  web:
+    command: [second]
+    ports: !override ['80:4000']
+    volumes: [{type: tmpfs, target: /data}]
+    environment: {C: !reset null}";
+    let (manifest, _) = import(
+        &Folder::new("import-files"),
+        &[
+            ("compose.yaml", first),
+            ("compose.override.yaml", second),
+            ("parts/base.yaml", base),
+            ("parts/web.env", "\u{feff}A=file\r\nD=1.10\r\n"),
+            (
+                "parts/other.yaml",
+                "services: {other: {image: 'acme/other:${OTHER_TAG}'}}",
+            ),
+            ("parts/.env", "OTHER_TAG=7"),
+        ],
+    );
+    let services = spec(&manifest)["services"].take();
+    let env = [("A", "base"), ("D", "1.10"), ("B", "first")]
+        .map(|(name, value)| json!({"name": name, "value": value}));
+    let web = json!({
+        "name": "web", "image": "acme/web", "args": ["second"], "port": 4000, "routes": [{"name": "root", "path": "/"}],
+        "env": env, "volumes": [{"name": "data", "path": "/data", "scratch": {"memory": true}}],
+    });
+    assert_eq!(
+        services,
+        json!([web, {"name": "other", "image": "acme/other:7"}])
+    );
+}
+
+#[test]
+fn no_password_reaches_the_manifest_or_a_note() {
+    let file = r#"
+services:
+  web:
+    image: acme/web
+    command: sh -c 'serve --token hidden1'
+    healthcheck: {test: [CMD, check, -phidden2]}
+    environment:
+      API_KEY: hidden2
+      MAIL: smtp://me:hidden/3@mail.example:587
+      CONNECTION: Host=sql.example;Password=hidden4
+      SETTINGS: '{"secret": "hidden5"}'
+      HOOK: https://hooks.example/send?token=hidden6
+      COPY: also hidden2
+      TOKEN_TTL: visible
+"#;
+    let (manifest, notes) = import(&Folder::new("import-passwords"), &[("compose.yaml", file)]);
+    assert!(
+        manifest.contains("visible") && !manifest.contains("hidden") && !notes.contains("hidden"),
+        "{manifest}{notes}"
+    );
+}
+
+#[test]
+fn a_mistake_is_refused_with_its_line() {
+    let folder = Folder::new("import-mistakes");
+    for (line, message) in [
+        (
+            "image: ${NO_SUCH_TAG:?name it}",
+            "the variable NO_SUCH_TAG must be set: name it",
+        ),
+        ("extends: web", "must not form a cycle"),
+        ("env_file: missing.env", "there is no file missing.env"),
+        ("command: say 'hello", "whose quotes are closed"),
+        ("volumes: [data:relative]", "absolute path"),
+    ] {
+        folder.write(
+            "compose.yaml",
+            format!("services:\n  web:\n    build: .\n    {line}\n"),
+        );
+        let output = folder.orlop(&["import"]);
+        let printed = text(&output.stderr);
+        assert!(
+            printed.starts_with("compose.yaml:4: ") && printed.contains(message),
+            "{printed}"
+        );
+        assert_eq!(output.status.code(), Some(3));
+    }
+}
