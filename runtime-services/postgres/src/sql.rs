@@ -13,7 +13,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// PostgreSQL's defaults of the parameters that users set for their own sessions, and that would break those of
 /// the agent, of Patroni and of pgBackRest. A backup is idle while it copies, for example, and a standby refuses
 /// each serializable transaction.
-pub(crate) const SESSION_DEFAULTS: [(&str, &str); 7] = [
+const SESSION_DEFAULTS: [(&str, &str); 7] = [
     ("default_transaction_isolation", "read committed"),
     ("default_transaction_read_only", "off"),
     ("idle_in_transaction_session_timeout", "0"),
@@ -45,6 +45,17 @@ pub(crate) async fn connect(config: &mut Config) -> Result<Client> {
     // The task ends with the client. An error reaches the statement that runs.
     tokio::spawn(connection);
     Ok(client)
+}
+
+/// The statements that give a role [`SESSION_DEFAULTS`]. They come before the settings of the server, and reach the
+/// standbys with the data.
+///
+/// The superuser needs them before Patroni sees the data, because Patroni starts any node as a standby. It would
+/// never promote one on which its queries fail.
+pub(crate) fn session_defaults(role: &str) -> String {
+    SESSION_DEFAULTS
+        .map(|(name, value)| format!("alter role {role} set {name} = '{value}';\n"))
+        .concat()
 }
 
 /// Text as a constant of SQL.

@@ -21,7 +21,7 @@ lives! {
         "postgres", "start:postgres.standbys=1 keep-away:1 +lose-volume:0";
     postgres_has_standbys_and_backups_with_strict_settings_for_sessions:
         "postgres", r#"start:postgres.parameters={"default_transaction_isolation":"serializable","idle_session_timeout":"2s"}
-                       usual:postgres.standbys=1 lose-pod:0"#;
+                       usual:postgres.standbys=1 lose-pod:0 rename:data"#;
     postgres_undoes_an_undo_that_has_run_on_a_removed_standby:
         "postgres", "start:postgres.standbys=1 keep-away:0 restore:0 usual:postgres.standbys=0 undo undo";
     postgres_gets_new_passwords_when_its_nodes_share_a_machine:

@@ -51,6 +51,7 @@ use crate::{
 /// clients' database gets [its own](orlop_contract::postgres::Locale).
 const INITDB_ARGS: &str = "--data-checksums --encoding=UTF8 --locale=C --locale-provider=builtin \
                            --builtin-locale=C.UTF-8 --username=postgres --auth=scram-sha-256";
+const FIRST_STATEMENTS: &str = "/tmp/first.sql";
 /// Pause between two attempts to start on a full volume.
 const FULL_PAUSE: Duration = Duration::from_secs(5);
 /// Time that a stopping server gets to archive its log.
@@ -251,6 +252,14 @@ async fn create_database(volume: &Volume) -> Result<()> {
     initdb.arg(format!("--pwfile={AUTH_DIR}/{SUPERUSER_PASSWORD}"));
     let created = programs::run(initdb.arg(&directory)).await;
     created.context("failed to create the database")?;
+    files::write(FIRST_STATEMENTS, &sql::session_defaults("postgres"))?;
+    let mut postgres = programs::command("postgres");
+    postgres
+        .args(["--single", "-c", "exit_on_error=on", "-D"])
+        .arg(&directory)
+        .arg("postgres");
+    let prepared = programs::run(postgres.stdin(std::fs::File::open(FIRST_STATEMENTS)?)).await;
+    prepared.context("failed to set up the superuser")?;
     volume.rename(&directory, &volume.data())
 }
 

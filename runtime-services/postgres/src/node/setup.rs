@@ -67,13 +67,17 @@ impl Stored {
 /// Runs on the primary. The clients' role owns their database and has no other rights, except to
 /// name restore points.
 pub(super) async fn run(node: &Node, client: &Client, passwords: Passwords) -> Result<Stored> {
-    keep_session_defaults(client, "postgres").await?;
+    client
+        .batch_execute(&sql::session_defaults("postgres"))
+        .await?;
     let hash = role(client, USER, "login", &passwords.user).await?;
     database(node, client).await?;
     if node.config.patroni.is_some() {
         let password = &passwords.replication;
         role(client, REPLICATION_USER, "login replication", password).await?;
-        keep_session_defaults(client, REPLICATION_USER).await?;
+        client
+            .batch_execute(&sql::session_defaults(REPLICATION_USER))
+            .await?;
         let grant = format!("grant execute on function {REWIND_FUNCTIONS} to {REPLICATION_USER}");
         client.batch_execute(&grant).await?;
     } else {
@@ -137,13 +141,6 @@ async fn database(node: &Node, client: &Client) -> Result<()> {
         client.batch_execute(&statement).await?;
     }
     Ok(())
-}
-
-/// The settings of a role come before those of the server, and reach the standbys with the data.
-async fn keep_session_defaults(client: &Client, role: &str) -> Result<()> {
-    let statements = sql::SESSION_DEFAULTS
-        .map(|(name, value)| format!("alter role {role} set {name} = '{value}';"));
-    Ok(client.batch_execute(&statements.concat()).await?)
 }
 
 /// Creates or changes a role, and returns the hash of its password as the same transaction has read it.

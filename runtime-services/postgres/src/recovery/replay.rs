@@ -130,6 +130,10 @@ recovery_target_timeline = '{timeline}'
     pub(super) async fn finish(mut self) -> Result<Option<Timestamp>> {
         let query = "select pg_last_xact_replay_timestamp()";
         let reached = self.client.query_typed_one(query, &[]).await?.try_get(0)?;
+        // A backup can be older than these settings.
+        self.client
+            .batch_execute(&sql::session_defaults("postgres"))
+            .await?;
         programs::stop(&mut self.server, Signal::INT).await?;
         // Patroni would start with the limit of the last run, and need a restart to lower it.
         if files::list(&self.data.join("pg_twophase"))?.is_empty() {
