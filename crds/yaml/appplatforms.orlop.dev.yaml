@@ -4361,6 +4361,12 @@ spec:
                       x-kubernetes-list-map-keys:
                       - name
                       x-kubernetes-list-type: map
+                    migratedBy:
+                      description: "Service whose `release.migrate` must have succeeded before a run starts. Default: none."
+                      maxLength: 20
+                      minLength: 1
+                      pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                      type: string
                     name:
                       description: |-
                         Name of the component, unique in the application. Its CronJob has the name
@@ -5131,16 +5137,16 @@ spec:
                       description: "Files from ConfigMaps and Secrets, scratch space and persistent volumes. Default: none."
                       items:
                         description: |-
-                          Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim` and
-                          `existingClaim`.
+                          Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim`
+                          and `shared`.
                         properties:
                           claim:
                             description: Persistent volume. Orlop creates its PersistentVolumeClaim `<object>-<volume>`.
                             properties:
                               accessModes:
                                 description: |-
-                                  How nodes can mount the volume. Without `ReadWriteMany` there can be only one replica, and a
-                                  release stops it before it starts the next revision. Default: `[ReadWriteOnce]`.
+                                  How nodes can mount the volume. Without `ReadWriteMany`, a program's own `claim` allows one
+                                  replica, which a release stops first, and a shared volume keeps its pods on one node. Default: `[ReadWriteOnce]`.
                                 items:
                                   description: How nodes can mount a volume.
                                   enum:
@@ -5257,14 +5263,36 @@ spec:
                             required:
                             - name
                             type: object
+                          shared:
+                            description: >-
+                              Persistent volume to which several programs, replicas and revisions write at
+                              once.
+                            properties:
+                              folder:
+                                description: "Folder in that volume, which is created if it is missing. Default: the whole volume."
+                                maxLength: 253
+                                minLength: 1
+                                pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                type: string
+                              name:
+                                description: |-
+                                  Name of a PersistentVolumeClaim. In an AppPlatform, name of one of its `volumes`. A pod can
+                                  share only one that lacks `ReadWriteMany`.
+                                maxLength: 253
+                                minLength: 1
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                type: string
+                            required:
+                            - name
+                            type: object
                         required:
                         - name
                         type: object
                         x-kubernetes-validations:
                         - message: >-
-                            exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim` must
-                            be set
-                          rule: "[has(self.configMap), has(self.secret), has(self.scratch), has(self.claim), has(self.existingClaim)].filter(x, x).size() == 1"
+                            exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim`,
+                            `shared` must be set
+                          rule: "[has(self.configMap), has(self.secret), has(self.scratch), has(self.claim), has(self.existingClaim), has(self.shared)].filter(x, x).size() == 1"
                       maxItems: 16
                       type: array
                       x-kubernetes-list-map-keys:
@@ -5986,6 +6014,12 @@ spec:
                       x-kubernetes-list-map-keys:
                       - name
                       x-kubernetes-list-type: map
+                    migratedBy:
+                      description: "Service whose `release.migrate` must have succeeded before a new revision starts. Default: none."
+                      maxLength: 20
+                      minLength: 1
+                      pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                      type: string
                     name:
                       description: |-
                         Name of the component, unique in the application. Its AppService has the name
@@ -7712,16 +7746,16 @@ spec:
                       description: "Files from ConfigMaps and Secrets, scratch space and persistent volumes. Default: none."
                       items:
                         description: |-
-                          Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim` and
-                          `existingClaim`.
+                          Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim`
+                          and `shared`.
                         properties:
                           claim:
                             description: Persistent volume. Orlop creates its PersistentVolumeClaim `<object>-<volume>`.
                             properties:
                               accessModes:
                                 description: |-
-                                  How nodes can mount the volume. Without `ReadWriteMany` there can be only one replica, and a
-                                  release stops it before it starts the next revision. Default: `[ReadWriteOnce]`.
+                                  How nodes can mount the volume. Without `ReadWriteMany`, a program's own `claim` allows one
+                                  replica, which a release stops first, and a shared volume keeps its pods on one node. Default: `[ReadWriteOnce]`.
                                 items:
                                   description: How nodes can mount a volume.
                                   enum:
@@ -7838,14 +7872,36 @@ spec:
                             required:
                             - name
                             type: object
+                          shared:
+                            description: >-
+                              Persistent volume to which several programs, replicas and revisions write at
+                              once.
+                            properties:
+                              folder:
+                                description: "Folder in that volume, which is created if it is missing. Default: the whole volume."
+                                maxLength: 253
+                                minLength: 1
+                                pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                type: string
+                              name:
+                                description: |-
+                                  Name of a PersistentVolumeClaim. In an AppPlatform, name of one of its `volumes`. A pod can
+                                  share only one that lacks `ReadWriteMany`.
+                                maxLength: 253
+                                minLength: 1
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                type: string
+                            required:
+                            - name
+                            type: object
                         required:
                         - name
                         type: object
                         x-kubernetes-validations:
                         - message: >-
-                            exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim` must
-                            be set
-                          rule: "[has(self.configMap), has(self.secret), has(self.scratch), has(self.claim), has(self.existingClaim)].filter(x, x).size() == 1"
+                            exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim`,
+                            `shared` must be set
+                          rule: "[has(self.configMap), has(self.secret), has(self.scratch), has(self.claim), has(self.existingClaim), has(self.shared)].filter(x, x).size() == 1"
                       maxItems: 16
                       type: array
                       x-kubernetes-list-map-keys:
@@ -7869,11 +7925,69 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              volumes:
+                description: "Volumes that programs mount by `volumes[].shared`. Default: none."
+                items:
+                  description: Files that several programs share, such as uploads.
+                  properties:
+                    accessModes:
+                      description: |-
+                        How nodes can mount the volume. Without `ReadWriteMany`, a program's own `claim` allows one
+                        replica, which a release stops first, and a shared volume keeps its pods on one node. Default: `[ReadWriteOnce]`.
+                      items:
+                        description: How nodes can mount a volume.
+                        enum:
+                        - ReadWriteOnce
+                        - ReadWriteMany
+                        type: string
+                      maxItems: 2
+                      type: array
+                      x-kubernetes-list-type: set
+                    deletion:
+                      description: "Whether the volume stays when its owner is deleted. Default: Keep."
+                      enum:
+                      - Keep
+                      - Delete
+                      type: string
+                    name:
+                      description: >-
+                        Name of the volume. Its PersistentVolumeClaim has the name
+                        `<application>.<name>`.
+                      maxLength: 20
+                      minLength: 1
+                      pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                    size:
+                      description: Size of the volume. It can grow if the storage class allows it.
+                      maxLength: 20
+                      minimum: 0.0
+                      pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                      x-kubernetes-int-or-string: true
+                      x-kubernetes-validations:
+                      - message: must be at least 1Mi and at most 64Ti
+                        rule: >-
+                          quantity(string(self)).compareTo(quantity('1Mi')) >= 0 &&
+                          quantity(string(self)).compareTo(quantity('64Ti')) <= 0
+                    storageClassName:
+                      description: "Storage class. Default: that of the cluster."
+                      maxLength: 253
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      type: string
+                  required:
+                  - name
+                  - size
+                  type: object
+                maxItems: 8
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               workers:
                 description: "Workers that take jobs from queues. Default: none."
                 items:
                   description: >-
-                    Workers of the application. Their broker and the service of their handler are
+                    Workers of the application. Their source and the service of their handler are
                     components.
                   properties:
                     args:
@@ -8157,7 +8271,7 @@ spec:
                     image:
                       description: |-
                         Container image of the workers. Without `handler` it is your own consumer, which connects to
-                        the broker itself. Default: the worker runtime that Orlop provides.
+                        the source itself. Default: the worker runtime that Orlop provides.
                       maxLength: 512
                       minLength: 1
                       pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
@@ -8402,6 +8516,12 @@ spec:
                       x-kubernetes-list-map-keys:
                       - name
                       x-kubernetes-list-type: map
+                    migratedBy:
+                      description: "Service whose `release.migrate` must have succeeded before new workers start. Default: none."
+                      maxLength: 20
+                      minLength: 1
+                      pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                      type: string
                     name:
                       description: |-
                         Name of the component, unique in the application. Its WorkerPool has the name
@@ -8929,6 +9049,59 @@ spec:
                           maximum: 1000.0
                           minimum: 0.0
                           type: integer
+                        minimums:
+                          description: |-
+                            Higher minimums for some hours, so that workers run before the jobs arrive. The highest one
+                            that applies counts. Default: none.
+                          items:
+                            description: A minimum that applies for some hours of a day.
+                            properties:
+                              days:
+                                description: "Days on which it begins. Default: every day."
+                                items:
+                                  description: A day of the week.
+                                  enum:
+                                  - Mon
+                                  - Tue
+                                  - Wed
+                                  - Thu
+                                  - Fri
+                                  - Sat
+                                  - Sun
+                                  type: string
+                                maxItems: 7
+                                type: array
+                              from:
+                                description: Time of day at which it begins, for example `08:00`.
+                                maxLength: 5
+                                minLength: 4
+                                pattern: ^([01]?[0-9]|2[0-3]):[0-5][0-9]$
+                                type: string
+                              min:
+                                description: Minimum number of workers in these hours, at most `scale.max`.
+                                format: int32
+                                maximum: 1000.0
+                                minimum: 1.0
+                                type: integer
+                              timeZone:
+                                description: "Time zone of `from` and `until`, for example `Europe/Berlin`. Default: UTC."
+                                maxLength: 64
+                                minLength: 1
+                                pattern: ^[A-Za-z][-A-Za-z0-9+_/]*$
+                                type: string
+                              until:
+                                description: Time of day at which it ends. One that is not after `from` is on the next day.
+                                maxLength: 5
+                                minLength: 4
+                                pattern: ^([01]?[0-9]|2[0-3]):[0-5][0-9]$
+                                type: string
+                            required:
+                            - from
+                            - min
+                            - until
+                            type: object
+                          maxItems: 16
+                          type: array
                       required:
                       - max
                       type: object
@@ -9473,7 +9646,9 @@ spec:
                       description: Queue or topic of the jobs.
                       properties:
                         kafka:
-                          description: Topic of a Kafka broker. Exactly one of `rabbitmq` and `kafka` must be set.
+                          description: >-
+                            Topic of a Kafka broker. Exactly one of `rabbitmq`, `kafka`, `redis` and
+                            `postgres` must be set.
                           properties:
                             broker:
                               description: Name of the BrokerTier. In an AppPlatform, name of the component.
@@ -9499,8 +9674,32 @@ spec:
                           - broker
                           - topic
                           type: object
+                        postgres:
+                          description: >-
+                            Jobs in a database. Exactly one of `rabbitmq`, `kafka`, `redis` and `postgres`
+                            must be set.
+                          properties:
+                            database:
+                              description: Name of the DatabaseTier. In an AppPlatform, name of the component.
+                              maxLength: 52
+                              minLength: 1
+                              pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                              type: string
+                            query:
+                              description: |-
+                                Query for one row with the number of waiting jobs, and optionally that of running jobs. It
+                                runs each second in a read-only transaction, for at most 3 seconds.
+                              maxLength: 4096
+                              minLength: 1
+                              type: string
+                          required:
+                          - database
+                          - query
+                          type: object
                         rabbitmq:
-                          description: Queue of a RabbitMQ broker. Exactly one of `rabbitmq` and `kafka` must be set.
+                          description: >-
+                            Queue of a RabbitMQ broker. Exactly one of `rabbitmq`, `kafka`, `redis` and
+                            `postgres` must be set.
                           properties:
                             broker:
                               description: Name of the BrokerTier. In an AppPlatform, name of the component.
@@ -9520,10 +9719,64 @@ spec:
                           - broker
                           - queue
                           type: object
+                        redis:
+                          description: >-
+                            Queues of a job library in a cache. Exactly one of `rabbitmq`, `kafka`, `redis`
+                            and `postgres` must be set.
+                          properties:
+                            cache:
+                              description: |-
+                                Name of the CacheTier. In an AppPlatform, name of the component. It must have no shards, and
+                                must not evict keys without an expiry.
+                              maxLength: 52
+                              minLength: 1
+                              pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                              type: string
+                            database:
+                              description: |-
+                                Number of the database that your program selects. Default: the one in the address of the
+                                cache, which is usually 0.
+                              format: int32
+                              maximum: 15.0
+                              minimum: 0.0
+                              type: integer
+                            library:
+                              description: Library of your program, which determines the keys that are counted.
+                              enum:
+                              - BullMQ
+                              - Bull
+                              - Sidekiq
+                              - Celery
+                              - RQ
+                              type: string
+                            prefix:
+                              description: "Prefix of the keys, as your program gives it to the library. Default: that of the library."
+                              maxLength: 64
+                              minLength: 1
+                              pattern: ^[-a-zA-Z0-9._:/@+{} ]+$
+                              type: string
+                            queues:
+                              description: >-
+                                Names of the queues from which the workers take jobs, as your program calls
+                                them.
+                              items:
+                                maxLength: 255
+                                minLength: 1
+                                pattern: ^[-a-zA-Z0-9._:/@+{} ]+$
+                                type: string
+                              maxItems: 32
+                              minItems: 1
+                              type: array
+                              x-kubernetes-list-type: set
+                          required:
+                          - cache
+                          - library
+                          - queues
+                          type: object
                       type: object
                       x-kubernetes-validations:
-                      - message: exactly one of `rabbitmq`, `kafka` must be set
-                        rule: has(self.rabbitmq) != has(self.kafka)
+                      - message: exactly one of `rabbitmq`, `kafka`, `redis`, `postgres` must be set
+                        rule: "[has(self.rabbitmq), has(self.kafka), has(self.redis), has(self.postgres)].filter(x, x).size() == 1"
                     tolerations:
                       description: "Tolerated taints. Default: none."
                       items:
@@ -9572,7 +9825,7 @@ spec:
                       x-kubernetes-list-type: atomic
                     uses:
                       description: |-
-                        Components that your own consumer connects to beside its broker, as for a service. Default:
+                        Components that your own consumer connects to beside its source, as for a service. Default:
                         none.
                       items:
                         description: Component that a service or a job connects to.
@@ -9595,16 +9848,16 @@ spec:
                       description: "Files from ConfigMaps and Secrets, scratch space and persistent volumes. Default: none."
                       items:
                         description: |-
-                          Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim` and
-                          `existingClaim`.
+                          Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim`
+                          and `shared`.
                         properties:
                           claim:
                             description: Persistent volume. Orlop creates its PersistentVolumeClaim `<object>-<volume>`.
                             properties:
                               accessModes:
                                 description: |-
-                                  How nodes can mount the volume. Without `ReadWriteMany` there can be only one replica, and a
-                                  release stops it before it starts the next revision. Default: `[ReadWriteOnce]`.
+                                  How nodes can mount the volume. Without `ReadWriteMany`, a program's own `claim` allows one
+                                  replica, which a release stops first, and a shared volume keeps its pods on one node. Default: `[ReadWriteOnce]`.
                                 items:
                                   description: How nodes can mount a volume.
                                   enum:
@@ -9721,14 +9974,36 @@ spec:
                             required:
                             - name
                             type: object
+                          shared:
+                            description: >-
+                              Persistent volume to which several programs, replicas and revisions write at
+                              once.
+                            properties:
+                              folder:
+                                description: "Folder in that volume, which is created if it is missing. Default: the whole volume."
+                                maxLength: 253
+                                minLength: 1
+                                pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                type: string
+                              name:
+                                description: |-
+                                  Name of a PersistentVolumeClaim. In an AppPlatform, name of one of its `volumes`. A pod can
+                                  share only one that lacks `ReadWriteMany`.
+                                maxLength: 253
+                                minLength: 1
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                type: string
+                            required:
+                            - name
+                            type: object
                         required:
                         - name
                         type: object
                         x-kubernetes-validations:
                         - message: >-
-                            exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim` must
-                            be set
-                          rule: "[has(self.configMap), has(self.secret), has(self.scratch), has(self.claim), has(self.existingClaim)].filter(x, x).size() == 1"
+                            exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim`,
+                            `shared` must be set
+                          rule: "[has(self.configMap), has(self.secret), has(self.scratch), has(self.claim), has(self.existingClaim), has(self.shared)].filter(x, x).size() == 1"
                       maxItems: 16
                       type: array
                       x-kubernetes-list-map-keys:
@@ -9745,6 +10020,8 @@ spec:
                     rule: "!has(self.prefetch) || self.prefetch >= (has(self.concurrency) ? self.concurrency : 4)"
                   - message: "`prefetch` must only be set with `handler` and `source.rabbitmq`"
                     rule: "!has(self.prefetch) || (has(self.handler) && !has(self.source.kafka))"
+                  - message: "`handler` must not be set with `source.redis` or `source.postgres`: set `image` with a program that takes the jobs itself"
+                    rule: "!has(self.handler) || !(has(self.source.redis) || has(self.source.postgres))"
                   - message: "`handler` must be set, or `image` with a program that takes the jobs itself"
                     rule: has(self.handler) || has(self.image)
                   - message: "`command`, `args`, `probes` and `uses` must not be set with `handler`"

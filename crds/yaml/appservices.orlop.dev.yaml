@@ -3067,16 +3067,16 @@ spec:
                 description: "Files from ConfigMaps and Secrets, scratch space and persistent volumes. Default: none."
                 items:
                   description: |-
-                    Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim` and
-                    `existingClaim`.
+                    Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim`
+                    and `shared`.
                   properties:
                     claim:
                       description: Persistent volume. Orlop creates its PersistentVolumeClaim `<object>-<volume>`.
                       properties:
                         accessModes:
                           description: |-
-                            How nodes can mount the volume. Without `ReadWriteMany` there can be only one replica, and a
-                            release stops it before it starts the next revision. Default: `[ReadWriteOnce]`.
+                            How nodes can mount the volume. Without `ReadWriteMany`, a program's own `claim` allows one
+                            replica, which a release stops first, and a shared volume keeps its pods on one node. Default: `[ReadWriteOnce]`.
                           items:
                             description: How nodes can mount a volume.
                             enum:
@@ -3193,14 +3193,36 @@ spec:
                       required:
                       - name
                       type: object
+                    shared:
+                      description: >-
+                        Persistent volume to which several programs, replicas and revisions write at
+                        once.
+                      properties:
+                        folder:
+                          description: "Folder in that volume, which is created if it is missing. Default: the whole volume."
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                          type: string
+                        name:
+                          description: |-
+                            Name of a PersistentVolumeClaim. In an AppPlatform, name of one of its `volumes`. A pod can
+                            share only one that lacks `ReadWriteMany`.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
+                      required:
+                      - name
+                      type: object
                   required:
                   - name
                   type: object
                   x-kubernetes-validations:
                   - message: >-
-                      exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim` must
-                      be set
-                    rule: "[has(self.configMap), has(self.secret), has(self.scratch), has(self.claim), has(self.existingClaim)].filter(x, x).size() == 1"
+                      exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim`,
+                      `shared` must be set
+                    rule: "[has(self.configMap), has(self.secret), has(self.scratch), has(self.claim), has(self.existingClaim), has(self.shared)].filter(x, x).size() == 1"
                 maxItems: 16
                 type: array
                 x-kubernetes-list-map-keys:
@@ -3610,6 +3632,12 @@ spec:
                 - revision
                 - since
                 type: object
+              migratedGeneration:
+                description: >-
+                  Generation of the spec, once `release.migrate` of its revision has succeeded.
+                  Absent until then.
+                format: int64
+                type: integer
               observedGeneration:
                 description: Generation of the spec that this status describes.
                 format: int64

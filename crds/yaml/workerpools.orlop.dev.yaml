@@ -328,7 +328,7 @@ spec:
               image:
                 description: |-
                   Container image of the workers. Without `handler` it is your own consumer, which connects to
-                  the broker itself. Default: the worker runtime that Orlop provides.
+                  the source itself. Default: the worker runtime that Orlop provides.
                 maxLength: 512
                 minLength: 1
                 pattern: ^[a-zA-Z0-9][-a-zA-Z0-9._/:@+]*$
@@ -1089,6 +1089,59 @@ spec:
                     maximum: 1000.0
                     minimum: 0.0
                     type: integer
+                  minimums:
+                    description: |-
+                      Higher minimums for some hours, so that workers run before the jobs arrive. The highest one
+                      that applies counts. Default: none.
+                    items:
+                      description: A minimum that applies for some hours of a day.
+                      properties:
+                        days:
+                          description: "Days on which it begins. Default: every day."
+                          items:
+                            description: A day of the week.
+                            enum:
+                            - Mon
+                            - Tue
+                            - Wed
+                            - Thu
+                            - Fri
+                            - Sat
+                            - Sun
+                            type: string
+                          maxItems: 7
+                          type: array
+                        from:
+                          description: Time of day at which it begins, for example `08:00`.
+                          maxLength: 5
+                          minLength: 4
+                          pattern: ^([01]?[0-9]|2[0-3]):[0-5][0-9]$
+                          type: string
+                        min:
+                          description: Minimum number of workers in these hours, at most `scale.max`.
+                          format: int32
+                          maximum: 1000.0
+                          minimum: 1.0
+                          type: integer
+                        timeZone:
+                          description: "Time zone of `from` and `until`, for example `Europe/Berlin`. Default: UTC."
+                          maxLength: 64
+                          minLength: 1
+                          pattern: ^[A-Za-z][-A-Za-z0-9+_/]*$
+                          type: string
+                        until:
+                          description: Time of day at which it ends. One that is not after `from` is on the next day.
+                          maxLength: 5
+                          minLength: 4
+                          pattern: ^([01]?[0-9]|2[0-3]):[0-5][0-9]$
+                          type: string
+                      required:
+                      - from
+                      - min
+                      - until
+                      type: object
+                    maxItems: 16
+                    type: array
                 required:
                 - max
                 type: object
@@ -1633,7 +1686,9 @@ spec:
                 description: Queue or topic of the jobs.
                 properties:
                   kafka:
-                    description: Topic of a Kafka broker. Exactly one of `rabbitmq` and `kafka` must be set.
+                    description: >-
+                      Topic of a Kafka broker. Exactly one of `rabbitmq`, `kafka`, `redis` and
+                      `postgres` must be set.
                     properties:
                       broker:
                         description: Name of the BrokerTier. In an AppPlatform, name of the component.
@@ -1659,8 +1714,32 @@ spec:
                     - broker
                     - topic
                     type: object
+                  postgres:
+                    description: >-
+                      Jobs in a database. Exactly one of `rabbitmq`, `kafka`, `redis` and `postgres`
+                      must be set.
+                    properties:
+                      database:
+                        description: Name of the DatabaseTier. In an AppPlatform, name of the component.
+                        maxLength: 52
+                        minLength: 1
+                        pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                        type: string
+                      query:
+                        description: |-
+                          Query for one row with the number of waiting jobs, and optionally that of running jobs. It
+                          runs each second in a read-only transaction, for at most 3 seconds.
+                        maxLength: 4096
+                        minLength: 1
+                        type: string
+                    required:
+                    - database
+                    - query
+                    type: object
                   rabbitmq:
-                    description: Queue of a RabbitMQ broker. Exactly one of `rabbitmq` and `kafka` must be set.
+                    description: >-
+                      Queue of a RabbitMQ broker. Exactly one of `rabbitmq`, `kafka`, `redis` and
+                      `postgres` must be set.
                     properties:
                       broker:
                         description: Name of the BrokerTier. In an AppPlatform, name of the component.
@@ -1680,10 +1759,64 @@ spec:
                     - broker
                     - queue
                     type: object
+                  redis:
+                    description: >-
+                      Queues of a job library in a cache. Exactly one of `rabbitmq`, `kafka`, `redis`
+                      and `postgres` must be set.
+                    properties:
+                      cache:
+                        description: |-
+                          Name of the CacheTier. In an AppPlatform, name of the component. It must have no shards, and
+                          must not evict keys without an expiry.
+                        maxLength: 52
+                        minLength: 1
+                        pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                        type: string
+                      database:
+                        description: |-
+                          Number of the database that your program selects. Default: the one in the address of the
+                          cache, which is usually 0.
+                        format: int32
+                        maximum: 15.0
+                        minimum: 0.0
+                        type: integer
+                      library:
+                        description: Library of your program, which determines the keys that are counted.
+                        enum:
+                        - BullMQ
+                        - Bull
+                        - Sidekiq
+                        - Celery
+                        - RQ
+                        type: string
+                      prefix:
+                        description: "Prefix of the keys, as your program gives it to the library. Default: that of the library."
+                        maxLength: 64
+                        minLength: 1
+                        pattern: ^[-a-zA-Z0-9._:/@+{} ]+$
+                        type: string
+                      queues:
+                        description: >-
+                          Names of the queues from which the workers take jobs, as your program calls
+                          them.
+                        items:
+                          maxLength: 255
+                          minLength: 1
+                          pattern: ^[-a-zA-Z0-9._:/@+{} ]+$
+                          type: string
+                        maxItems: 32
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: set
+                    required:
+                    - cache
+                    - library
+                    - queues
+                    type: object
                 type: object
                 x-kubernetes-validations:
-                - message: exactly one of `rabbitmq`, `kafka` must be set
-                  rule: has(self.rabbitmq) != has(self.kafka)
+                - message: exactly one of `rabbitmq`, `kafka`, `redis`, `postgres` must be set
+                  rule: "[has(self.rabbitmq), has(self.kafka), has(self.redis), has(self.postgres)].filter(x, x).size() == 1"
               tolerations:
                 description: "Tolerated taints. Default: none."
                 items:
@@ -1732,7 +1865,7 @@ spec:
                 x-kubernetes-list-type: atomic
               uses:
                 description: |-
-                  Objects that your own consumer connects to beside its broker, as for an AppService. Default:
+                  Objects that your own consumer connects to beside its source, as for an AppService. Default:
                   none.
                 items:
                   description: |-
@@ -1842,16 +1975,16 @@ spec:
                 description: "Files from ConfigMaps and Secrets, scratch space and persistent volumes. Default: none."
                 items:
                   description: |-
-                    Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim` and
-                    `existingClaim`.
+                    Volume of a pod with exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim`
+                    and `shared`.
                   properties:
                     claim:
                       description: Persistent volume. Orlop creates its PersistentVolumeClaim `<object>-<volume>`.
                       properties:
                         accessModes:
                           description: |-
-                            How nodes can mount the volume. Without `ReadWriteMany` there can be only one replica, and a
-                            release stops it before it starts the next revision. Default: `[ReadWriteOnce]`.
+                            How nodes can mount the volume. Without `ReadWriteMany`, a program's own `claim` allows one
+                            replica, which a release stops first, and a shared volume keeps its pods on one node. Default: `[ReadWriteOnce]`.
                           items:
                             description: How nodes can mount a volume.
                             enum:
@@ -1968,14 +2101,36 @@ spec:
                       required:
                       - name
                       type: object
+                    shared:
+                      description: >-
+                        Persistent volume to which several programs, replicas and revisions write at
+                        once.
+                      properties:
+                        folder:
+                          description: "Folder in that volume, which is created if it is missing. Default: the whole volume."
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                          type: string
+                        name:
+                          description: |-
+                            Name of a PersistentVolumeClaim. In an AppPlatform, name of one of its `volumes`. A pod can
+                            share only one that lacks `ReadWriteMany`.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
+                      required:
+                      - name
+                      type: object
                   required:
                   - name
                   type: object
                   x-kubernetes-validations:
                   - message: >-
-                      exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim` must
-                      be set
-                    rule: "[has(self.configMap), has(self.secret), has(self.scratch), has(self.claim), has(self.existingClaim)].filter(x, x).size() == 1"
+                      exactly one of `configMap`, `secret`, `scratch`, `claim`, `existingClaim`,
+                      `shared` must be set
+                    rule: "[has(self.configMap), has(self.secret), has(self.scratch), has(self.claim), has(self.existingClaim), has(self.shared)].filter(x, x).size() == 1"
                 maxItems: 16
                 type: array
                 x-kubernetes-list-map-keys:
@@ -1991,6 +2146,8 @@ spec:
               rule: "!has(self.prefetch) || self.prefetch >= (has(self.concurrency) ? self.concurrency : 4)"
             - message: "`prefetch` must only be set with `handler` and `source.rabbitmq`"
               rule: "!has(self.prefetch) || (has(self.handler) && !has(self.source.kafka))"
+            - message: "`handler` must not be set with `source.redis` or `source.postgres`: set `image` with a program that takes the jobs itself"
+              rule: "!has(self.handler) || !(has(self.source.redis) || has(self.source.postgres))"
             - message: "`handler` must be set, or `image` with a program that takes the jobs itself"
               rule: has(self.handler) || has(self.image)
             - message: "`command`, `args`, `probes` and `uses` must not be set with `handler`"
@@ -2580,6 +2737,11 @@ spec:
                 description: |-
                   Revision that got the requests although the operator could not connect to it, usually because
                   of a NetworkPolicy. Absent if the last switch was verified by connections.
+                type: string
+              warning:
+                description: >-
+                  A problem with `source.redis` that does not stop the workers, such as a queue
+                  that has never appeared.
                 type: string
             type: object
         required:
