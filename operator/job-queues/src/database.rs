@@ -45,8 +45,7 @@ impl Client {
         // The next query reports that the connection has ended.
         tasks.spawn(async { drop(driver.await) });
         // As text, a row can have any types of numbers. The line break ends a comment.
-        let query =
-            query.trim_end_matches(|character: char| character == ';' || character.is_whitespace());
+        let query = without_semicolon(query);
         Ok(Self {
             connection,
             statement: format!(
@@ -83,6 +82,16 @@ impl Client {
         self.connection.batch_execute("rollback").await?;
         rows?.iter().map(|row| row.try_get(0)).collect()
     }
+}
+
+/// A subquery must not have the semicolon that ends a statement, which only comments can follow.
+fn without_semicolon(query: &str) -> &str {
+    let is_comment = |line: &str| line.trim().is_empty() || line.trim().starts_with("--");
+    let mut semicolons = query
+        .match_indices(';')
+        .map(|(index, _)| query.split_at(index));
+    let last = semicolons.find(|(_, rest)| rest[1..].lines().all(is_comment));
+    last.map_or(query, |(statement, _)| statement)
 }
 
 /// Reads a row such as `(12,3)`. An empty table gives no row with `group by`, and null with `sum`: both mean 0.
@@ -143,6 +152,18 @@ mod tests {
             assert_eq!(numbers(&[row.to_owned()]), Some(expected), "{row}");
         }
         assert_eq!(numbers(&[]), Some((0, 0)));
+    }
+
+    #[test]
+    fn only_the_semicolon_at_the_end_is_removed() {
+        assert_eq!(
+            without_semicolon("select ';'; -- a; b\n\n-- c"),
+            "select ';'"
+        );
+        assert_eq!(
+            without_semicolon("select 1; select 2"),
+            "select 1; select 2"
+        );
     }
 
     #[test]

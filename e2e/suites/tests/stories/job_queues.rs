@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, ops::Range, time::Duration};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::ListParams;
 use orlop_crds::WorkerPool;
@@ -141,17 +141,19 @@ impl<'a> Pool<'a> {
                 json!({"redis": {"cache": "store", "library": library, "queues": queues}}),
             )
         };
+        // A pod without requests gets almost no time on a busy machine.
+        let resources = json!({"requests": {"cpu": "50m"}});
         let app = json!({
             "apiVersion": "orlop.dev/v1alpha1", "kind": "AppPlatform", "metadata": {"name": "app"},
             "spec": {
                 list: [store],
                 "services": [{
                     "name": "ledger", "image": "orlop.dev/fixture-jobs:1", "args": ["/app/ledger.js"],
-                    "port": 3000, "replicas": 1,
+                    "port": 3000, "replicas": 1, "resources": resources,
                 }],
                 "workers": [{
                     "name": "mails", "source": source, "image": format!("orlop.dev/fixture-{image}:1"),
-                    "command": command, "uses": [{"name": "ledger"}],
+                    "command": command, "uses": [{"name": "ledger"}], "resources": resources,
                     "scale": {"max": WORKERS_MAX, "drainWithin": "10s"},
                 }],
             },
@@ -168,7 +170,11 @@ impl<'a> Pool<'a> {
     }
 
     async fn lists_and_runs_waiting_jobs(&self) -> Result<()> {
-        let stopped = with(self.app.clone(), "/spec/workers/0/scale", Value::Null)?;
+        let mut stopped = self.app.clone();
+        stopped["spec"]["workers"][0]
+            .as_object_mut()
+            .context("no pool")?
+            .remove("scale");
         self.namespace
             .start(&with(stopped, "/spec/workers/0/replicas", json!(0))?)
             .await?;
@@ -212,12 +218,12 @@ impl<'a> Pool<'a> {
         self.have_run_once(1).await?;
 
         let millis = if self.library == "Sidekiq" { 1000 } else { 200 };
-        self.add(1..800, millis, 0).await?;
+        self.add(1..700, millis, 0).await?;
         self.has_workers(WORKERS_MAX).await?;
-        self.add(800..999, millis, 30).await?;
+        self.add(700..900, millis, 30).await?;
         let old = self.workers().await?;
         ensure!(
-            self.ledger.report().await?.done < 999,
+            self.ledger.report().await?.done < 900,
             "the release has no load"
         );
         let variable = json!([{"name": "REVISION", "value": "2"}]);
@@ -230,10 +236,12 @@ impl<'a> Pool<'a> {
             Ok(())
         })
         .await?;
-        self.have_run_once(999).await?;
+        self.have_run_once(900).await?;
 
+        self.add(900..901, LONG_JOB_MILLIS, 0).await?;
+        self.add(901..1000, millis, 0).await?;
+        self.has_workers(WORKERS_MAX).await?;
         let before = self.workers().await?;
-        self.add(999..1000, LONG_JOB_MILLIS, 0).await?;
         let during = eventually(
             IDLE_WITHIN,
             "the long job has ended, or a worker",

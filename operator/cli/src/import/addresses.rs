@@ -1,4 +1,4 @@
-//! Finds addresses in a text: URLs such as `redis://:word@cache:6379/1`, and hosts with a port.
+//! Finds addresses in a text: URLs such as `redis://:word@cache:6379/1`, hosts with a port, and `Host=db`.
 
 use std::ops::Range;
 
@@ -21,7 +21,8 @@ pub(super) fn find(text: &str) -> Vec<Address<'_>> {
     for word in text.split([' ', '\t', '\r', '\n', '"', '\'']) {
         // A password can contain the characters that otherwise separate two addresses.
         let is_one_url = word.matches("://").count() == 1 && word.contains('@');
-        for part in word.split(|character| !is_one_url && matches!(character, ',' | ';')) {
+        let separators = if word.contains("://") { ",;" } else { ",;&|()" };
+        for part in word.split(|character| !is_one_url && separators.contains(character)) {
             found.extend(Address::parse(part.trim_end_matches([',', ';']), start));
             start += part.len() + 1;
         }
@@ -53,14 +54,18 @@ impl<'a> Address<'a> {
             remainder.split_at(remainder.find(['/', '?']).unwrap_or(remainder.len()));
         let (host, port) = server.split_once(':').unwrap_or((server, ""));
         let port = port.parse().ok();
-        (after_scheme.is_some() || port.is_some() || login.contains(':')).then_some(Self {
-            range: start + begin..start + word.len(),
-            scheme,
-            login,
-            host,
-            port,
-            rest,
-        })
+        let name = word[..begin].to_ascii_lowercase();
+        let is_named = name.ends_with("host=") || name.ends_with("server=");
+        (after_scheme.is_some() || port.is_some() || is_named || login.contains(':')).then_some(
+            Self {
+                range: start + begin..start + word.len(),
+                scheme,
+                login,
+                host,
+                port,
+                rest,
+            },
+        )
     }
 
     /// The same address with another host.

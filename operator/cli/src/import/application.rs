@@ -1,9 +1,11 @@
 //! Puts the converted containers together, with what depends on several of them: who connects to whom, who shares a
 //! volume, and who waits for a migration.
 
+mod migration;
+
 use std::collections::BTreeMap;
 
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use super::{
     Notes, addresses,
@@ -49,7 +51,13 @@ pub(super) fn convert(mut project: Project, notes: &Notes) -> Result<(Value, Vec
         .iter()
         .flat_map(Container::variables)
         .map(|(name, value, _)| (name, value));
-    let mut values = Values::new(&name, of_containers.chain(of_project));
+    let options = containers
+        .iter()
+        .flat_map(|container| container.command.windows(2));
+    let options = options
+        .filter(|pair| pair[0].starts_with("--"))
+        .map(|pair| (pair[0].as_str(), pair[1].as_str()));
+    let mut values = Values::new(&name, of_containers.chain(of_project).chain(options));
     let images = containers
         .iter()
         .filter(|container| Engine::of(container).is_none());
@@ -265,7 +273,7 @@ impl Application<'_> {
                 && roles::make_pool(container, mentions, spec, notes)
             {
                 *list = "workers";
-                spec["scale"]["max"] = json!(replicas.max(spec["scale"]["max"].as_u64()));
+                spec["scale"]["max"] = json!(replicas.or(spec["scale"]["max"].as_u64()));
             } else {
                 ports.add_to(spec, container, &mut has_root, notes);
                 if is_scheduler {
@@ -293,7 +301,7 @@ impl Application<'_> {
         }
     }
 
-    /// Data that one pod has to itself may be the files of a database, so only the rest is shared.
+    /// Data that one pod has to itself gets a claim for one writer, and the rest is shared.
     fn add_volumes(&mut self) {
         let mut pods: BTreeMap<&str, u64> = BTreeMap::new();
         for program in &self.programs {
@@ -317,6 +325,7 @@ impl Application<'_> {
                 vec![json!({"name": mounts::SHARED_VOLUME, "size": mounts::SIZE})],
             );
         }
+        self.keep_single_writers(&shared);
         for program in self
             .programs
             .iter_mut()
@@ -326,109 +335,43 @@ impl Application<'_> {
         }
     }
 
-    /// The task for which most programs wait becomes their migration. A service with the same settings runs it, or
-    /// else one of its own that has no replicas.
-    fn add_migration(&mut self) {
-        let follows = |program: &Program, task: &Program| {
-            let (own, task) = (&program.container, &task.container);
-            roles::waits_for_end(own, task)
-                || program.list != "jobs" && roles::is_migration(task) && own.image == task.image
-        };
-        let followers = |task: &Program| {
-            self.programs
+    /// A database may share its volume with a container that only copies it, and two revisions would destroy its
+    /// files. They may only overlap if a second pod of the same image already uses the volume.
+    fn keep_single_writers(&mut self, shared: &BTreeMap<String, String>) {
+        for index in 0..self.programs.len() {
+            let Program {
+                container,
+                list,
+                spec,
+                mounts,
+                ..
+            } = &self.programs[index];
+            let has_twin = |source: &str| {
+                self.programs.iter().any(|other| {
+                    let is_twin = other.container.name != container.name
+                        && other.container.image == container.image;
+                    // Two containers of a database's image are a server and a client.
+                    is_twin
+                        && other.list != "jobs"
+                        && spec["protocol"].is_null()
+                        && other
+                            .mounts
+                            .iter()
+                            .any(|mount| mount.data() == Some(source))
+                })
+            };
+            let is_alone = mounts
                 .iter()
-                .filter(|program| follows(program, task))
-                .count()
-        };
-        let tasks = self
-            .programs
-            .iter()
-            .enumerate()
-            .filter(|(_, task)| task.list == "jobs" && followers(task) > 0);
-        if let Some((index, _)) =
-            tasks.max_by_key(|(_, task)| (roles::is_migration(&task.container), followers(task)))
-        {
-            let mut task = self.programs.remove(index);
-            let migrate = take_command(&mut task.spec);
-            let leader = self.programs.iter().position(|program| {
-                program.list == "services"
-                    && follows(program, &task)
-                    && can_run(&program.spec, &task.spec)
-            });
-            let name = leader
-                .map_or(&task, |index| &self.programs[index])
-                .container
-                .name
-                .clone();
-            self.notes.add(
-                &task.container.place,
-                format!("guess: this is a migration, which runs before each release of '{name}'"),
-            );
-            for program in self
-                .programs
-                .iter_mut()
-                .filter(|program| program.container.name != name && follows(program, &task))
-            {
-                program.spec["migratedBy"] = json!(name);
-            }
-            let leader = leader.unwrap_or_else(|| {
-                (task.list, task.spec["replicas"]) = ("services", json!(0));
-                self.programs.insert(index, task);
-                index
-            });
-            self.programs[leader].spec["release"] = json!({"migrate": migrate});
-        }
-        for Program {
-            container, list, ..
-        } in &self.programs
-        {
-            if *list == "jobs" {
-                self.notes.add(
-                    &container.place,
-                    format!(
-                        "guess: '{}' runs once for each change; no program waits for it",
-                        container.name
-                    ),
+                .filter_map(Mount::data)
+                .any(|source| shared.contains_key(source) && !has_twin(source));
+            if is_alone && *list == "services" && spec["replicas"].as_u64() <= Some(1) {
+                let note = format!(
+                    "guess: two pods of '{}' must not use its files at once, so its releases have a pause",
+                    container.name
                 );
-            }
-            let servers = self
-                .programs
-                .iter()
-                .filter(|other| !roles::waits_for_end(container, &other.container));
-            for entry in servers.filter_map(|other| container.depends_on(&other.container)) {
-                self.notes.add(
-                    &entry.place,
-                    "this order is dropped: a program only waits for data services and a migration",
-                );
+                self.notes.add(&container.place, note);
+                self.programs[index].spec["singleInstance"] = json!(true);
             }
         }
     }
-}
-
-/// The field `release.migrate` for a task. It needs a command, or else an image, which then needs its own user.
-fn take_command(task: &mut Value) -> Map<String, Value> {
-    let taken = ["command", "args"].map(|field| Some((field.to_owned(), remove(task, field)?)));
-    let mut migrate: Map<_, _> = taken.into_iter().flatten().collect();
-    if migrate.is_empty() {
-        let copied = ["image", "runAsUser", "runAsGroup"]
-            .map(|field| Some((field.to_owned(), task.get(field)?.clone())));
-        migrate.extend(copied.into_iter().flatten());
-    }
-    migrate
-}
-
-/// Whether a migration of the service would have all that the task has.
-fn can_run(service: &Value, task: &Value) -> bool {
-    let has_all = |field: &str| {
-        let mut needed = task[field].as_array().into_iter().flatten();
-        needed.all(|entry| {
-            service[field]
-                .as_array()
-                .is_some_and(|own| own.contains(entry))
-        })
-    };
-    ["image", "runAsUser", "runAsGroup"]
-        .iter()
-        .all(|field| service[field] == task[field])
-        && ["env", "uses", "volumes"].into_iter().all(has_all)
 }

@@ -21,7 +21,7 @@ const HOST_ENDINGS: [&str; 6] = ["HOST", "HOSTNAME", "SERVER", "ADDR", "ADDRESS"
 const PARTS: [(&str, &[&str]); 5] = [
     ("port", &["PORT"]),
     ("username", &["USER", "USERNAME"]),
-    ("password", &["PASSWORD", "PASS", "PASSWD", "PWD"]),
+    ("password", &["PASSWORD", "PASS", "PASSWD", "PWD", "AUTH"]),
     (
         "database",
         &[
@@ -81,7 +81,12 @@ pub(super) fn convert(
     let mut env = Vec::new();
     for (name, value, place) in program.variables() {
         env.extend(match parts.remove(name) {
-            Some((tier, key)) => this.bound(name, tier, key),
+            Some((tier, key)) => {
+                if matches!(key, "database" | "virtual-host") {
+                    notes.add(place, one_database(value, tier));
+                }
+                this.bound(name, tier, key)
+            }
             None => this.variable((name, value, place), values),
         });
     }
@@ -226,7 +231,8 @@ impl<'a> Environment<'a> {
                     .filter_map(|ending| Some(self.sibling(&beginning, &[&ending])?.0.to_owned()))
                     .collect();
                 if names.is_empty() && of_host.is_some() && keys.contains(&key) {
-                    let guess = format!("{beginning}{}", endings[0]);
+                    let guess =
+                        format!("{beginning}{}", endings[0]).replace("PGNAME", "PGDATABASE");
                     self.notes.add(
                         place,
                         format!(
@@ -410,10 +416,30 @@ impl<'a> Environment<'a> {
 
     fn mention(&mut self, variable: &str, address: &Address<'_>, other: &Container, place: &Place) {
         let engine = Engine::of(other);
-        if engine.is_some_and(|engine| engine != Engine::Redis) && address.rest.len() > 1 {
-            self.notes.add(place, format!("the path and the options of this address are dropped: '{}' has one database or virtual host", other.name));
-        }
         let beginning = without_ending(variable, &HOST_ENDINGS);
+        if engine.is_some_and(|engine| engine != Engine::Redis) {
+            if !address.database().is_empty() {
+                self.notes
+                    .add(place, one_database(address.database(), other));
+            }
+            if address.rest.contains('?') {
+                self.notes
+                    .add(place, "the options of this address are dropped");
+            }
+        }
+        if engine.is_some() && address.scheme.is_empty() && beginning.is_none() {
+            self.notes.add(
+                place,
+                format!(
+                    "this address of '{}' lacks the login of its binding",
+                    other.name
+                ),
+            );
+        }
+        let in_query = address
+            .rest
+            .split(['?', '&'])
+            .find_map(|option| option.strip_prefix("db="));
         let sibling = |endings: &[&str]| Some(self.sibling(beginning.as_ref()?, endings)?.1);
         let port = address
             .port
@@ -424,6 +450,7 @@ impl<'a> Environment<'a> {
             variable: variable.to_ascii_uppercase(),
             port: port.or_else(|| sibling(&["PORT"])?.parse().ok()),
             database: sibling(&["DB", "DATABASE"])
+                .or(in_query)
                 .unwrap_or(address.database())
                 .parse()
                 .ok(),
@@ -431,6 +458,13 @@ impl<'a> Environment<'a> {
         self.used.insert(other.name.clone());
         self.mentions.push(mention);
     }
+}
+
+fn one_database(name: &str, tier: &Container) -> String {
+    format!(
+        "'{name}' becomes the only database or virtual host of '{}': add a component for each further one",
+        tier.name
+    )
 }
 
 /// The key of a binding that replaces a whole address, if one does.

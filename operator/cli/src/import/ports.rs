@@ -28,7 +28,7 @@ pub(super) struct Ports {
     /// Whether a published port is open to other machines.
     pub(super) is_public: bool,
     exposed: Vec<u16>,
-    /// Ports in its labels and its health check, and the usual one of its image.
+    /// The port in its health check, and the usual one of its image.
     own: Vec<u16>,
     /// Ports at which other programs expect it. `None` is one that they do not name.
     pub(super) expected: Vec<Option<u16>>,
@@ -67,28 +67,7 @@ impl Ports {
                 ),
             }
         }
-        for (name, label) in container.rest.take("labels").entries() {
-            let text = label.text().unwrap_or_default();
-            let argument =
-                |function: &str| Some(text.split_once(function)?.1.split('`').next()?.to_owned());
-            match name
-                .strip_prefix("traefik.http.")
-                .and_then(|rest| rest.rsplit('.').next())
-            {
-                Some("port") => ports.own.extend(text.parse::<u16>()),
-                Some("rule") => {
-                    notes.add(
-                        &label.place,
-                        "the route has only the first host and the first prefix of this rule",
-                    );
-                    ports.rules.push((
-                        argument("Host(`"),
-                        argument("PathPrefix(`").unwrap_or_else(|| "/".to_owned()),
-                    ));
-                }
-                _ => notes.add(&label.place, format!("the label {name} is dropped")),
-            }
-        }
+        ports.add_labels(&container.rest.take("labels"), notes);
         if let Some(probe) = probe(&container.rest.take("healthcheck"), values, notes) {
             ports.own.extend(
                 probe["httpGet"]["port"]
@@ -113,6 +92,24 @@ impl Ports {
             ports.own.push(3306);
         }
         ports
+    }
+
+    /// A route must not publish more than Traefik did, so a rule with a middleware or another condition gets none.
+    fn add_labels(&mut self, labels: &Item, notes: &Notes) {
+        let mut names = labels.entries().iter().map(|(name, _)| name);
+        let is_open = !names.any(|name| name.ends_with(".middlewares"))
+            && labels.entry("traefik.enable").is_none_or(Item::is_true);
+        for (name, label) in labels.entries() {
+            let text = label.text().unwrap_or_default();
+            match name.strip_prefix("traefik.http.").and_then(|rest| rest.rsplit('.').next()) {
+                Some("port") => self.exposed.extend(text.parse::<u16>()),
+                Some("rule") => match route_of(text).filter(|_| is_open) {
+                    Some(route) => self.rules.push(route),
+                    None => notes.add(&label.place, "this rule is dropped, because a route would lack its conditions or middlewares"),
+                },
+                _ => notes.add(&label.place, format!("the label {name} is dropped")),
+            }
+        }
     }
 
     /// Whether anybody connects to the program. A port only for its health check does not make it a server.
@@ -172,6 +169,12 @@ impl Ports {
                         host.as_deref().unwrap_or("any host")
                     ),
                 );
+                if !self.is_public {
+                    notes.add(
+                        place,
+                        "the route is open to all who reach the edge, and not only to this machine",
+                    );
+                }
                 routes.push((host, "/".to_owned()));
             }
         }
@@ -196,6 +199,19 @@ impl Ports {
             }).collect();
         }
     }
+}
+
+/// Host and path of a rule of Traefik that has nothing else.
+fn route_of(rule: &str) -> Option<(Option<String>, String)> {
+    let (mut host, mut path) = (None, "/");
+    for condition in rule.split("&&") {
+        match condition.trim().split('`').collect::<Vec<_>>()[..] {
+            ["Host(", name, ")"] => host = Some(name.to_owned()),
+            ["PathPrefix(", prefix, ")"] => path = prefix,
+            _ => return None,
+        }
+    }
+    Some((host, path.to_owned()))
 }
 
 fn probe(check: &Item, values: &Values, notes: &Notes) -> Option<Value> {

@@ -5,6 +5,17 @@ use serde_json::{Value, json};
 use super::{Notes, container::Container, environment::Mention, tiers::Engine};
 
 const WORKERS_MAX: u32 = 5;
+/// Options of `rq worker` that take no value.
+const RQ_SWITCHES: [&str; 8] = [
+    "-b",
+    "--burst",
+    "-q",
+    "--quiet",
+    "-s",
+    "--with-scheduler",
+    "-v",
+    "--verbose",
+];
 
 /// A scheduler would send each task twice while two revisions run.
 pub(super) fn is_scheduler(program: &Container) -> bool {
@@ -27,16 +38,18 @@ pub(super) fn is_migration(program: &Container) -> bool {
         || program
             .words()
             .last()
-            .is_some_and(|word| word.ends_with("migrate"))
+            .is_some_and(|word| word.ends_with("migrate") && !word.starts_with('-'))
 }
 
-/// The values of an option, as in `-Q a,b` or `--queues=a`.
+/// The values of an option, as in `-Q a,b`, `-Qa` or `--queues=a`.
 fn option<'a>(words: &[&'a str], names: &[&str]) -> Vec<&'a str> {
     let following = words.iter().skip(1).chain(&[""]);
-    let pairs = words
-        .iter()
-        .zip(following)
-        .map(|(word, next)| word.split_once('=').unwrap_or((word, next)));
+    let pairs = words.iter().zip(following).map(|(word, next)| {
+        let joined = word
+            .split_at_checked(2)
+            .filter(|(name, value)| names.contains(name) && !value.is_empty());
+        word.split_once('=').or(joined).unwrap_or((word, next))
+    });
     pairs
         .filter(|(name, _)| names.contains(name))
         .flat_map(|(_, value)| value.split(','))
@@ -76,7 +89,8 @@ fn library<'a>(
             let has_value = |word: &str| {
                 word.starts_with('-')
                     && !word.contains('=')
-                    && !["-s", "--with-scheduler"].contains(&word)
+                    && !RQ_SWITCHES.contains(&word)
+                    && !word.starts_with("--disable")
             };
             let names = own
                 .windows(2)

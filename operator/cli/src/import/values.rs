@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::{addresses, container::Names};
 
 /// Endings of the words that make the name of a variable or an option that of a secret.
-const SECRET_WORDS: &str = "AUTH CREDENTIAL CREDENTIALS DSN KEY KEYS PASS PASSPHRASE PASSWD PASSWORD PEPPER PW PWD SALT SECRET \
+const SECRET_WORDS: &str = "AUTH AUTHORIZATION CREDENTIAL CREDENTIALS DSN KEY KEYS PASS PASSPHRASE PASSWD PASSWORD PEPPER PW PWD SALT SECRET \
     SECRETS TOKEN TOKENS";
 /// Last words of names that only describe a secret, such as `TOKEN_TTL`.
 const SETTING_WORDS: &str = "ALGORITHM BACKEND BACKENDS DAYS DIR EXPIRY FILE HEADER HOST LENGTH LIFETIME MANAGER METHOD MINUTES MODE \
@@ -26,8 +26,13 @@ pub(super) struct Values {
     names: Names,
 }
 
-pub(super) fn is_secret_name(name: &str) -> bool {
-    let upper = name.to_ascii_uppercase();
+fn is_secret_name(name: &str) -> bool {
+    let mut upper = String::new();
+    for (character, before) in name.chars().zip(" ".chars().chain(name.chars())) {
+        // A capital after a small letter begins a word.
+        upper.extend((character.is_uppercase() && before.is_lowercase()).then_some('_'));
+        upper.push(character.to_ascii_uppercase());
+    }
     let words: Vec<_> = upper
         .split(|character: char| !character.is_ascii_alphabetic())
         .filter(|word| !word.is_empty())
@@ -43,11 +48,19 @@ pub(super) fn is_secret_name(name: &str) -> bool {
 pub(super) fn is_secret(name: &str, value: &str) -> bool {
     let is_switch =
         ["", "0", "1", "true", "false", "yes", "no", "on", "off"].contains(&&*value.to_lowercase());
-    is_secret_name(name) && !is_switch
+    // Whoever knows the path of a webhook can call it.
+    let is_webhook =
+        name.to_ascii_uppercase().contains("WEBHOOK") && value.matches('/').count() > 3;
+    is_secret_name(name) && !is_switch || is_webhook
+}
+
+/// Whether a text only refers to a variable, as a shell or Kubernetes writes that.
+fn is_variable(text: &str) -> bool {
+    text.starts_with('$') && !text.contains(|character: char| character.is_lowercase())
 }
 
 impl Values {
-    /// `variables`: those of all services and of the project.
+    /// `variables`: those of all services and of the project, and the options of all commands.
     pub(super) fn new<'a>(
         application: &str,
         variables: impl Iterator<Item = (&'a str, &'a str)>,
@@ -74,7 +87,7 @@ impl Values {
 
     /// Whether a text has a known password, one in an address, or one after a name as in `--password=word`.
     pub(super) fn has_secret(&self, text: &str) -> bool {
-        let is_literal = |value: &str| !value.is_empty() && !value.starts_with('$');
+        let is_literal = |value: &str| !value.is_empty() && !is_variable(value);
         let spaced = text.replace('=', " = ").replace(':', " : ");
         let separates =
             |character: char| character.is_whitespace() || "\"';&?,{}".contains(character);
@@ -87,6 +100,8 @@ impl Values {
             [name, "=" | ":", value] => {
                 is_secret(name, value) && is_literal(value) && !name.contains('/')
             }
+            ["-u" | "--user", user, ":"] => user.parse::<u32>().is_err() && text.contains("curl"),
+            ["-a", value, _] => text.contains("-cli") && is_literal(value),
             [name, value, _] => {
                 (name == "Bearer" || name.starts_with("--") && is_secret(name, value))
                     && is_literal(value)
@@ -94,14 +109,23 @@ impl Values {
             }
             _ => false,
         });
+        let is_of_mysql = text.contains("mysql") || text.contains("mariadb");
         has_named
+            || is_of_mysql
+                && words
+                    .iter()
+                    .any(|word| word.strip_prefix("-p").is_some_and(is_literal))
             || text.contains("PRIVATE KEY")
             || self.known.iter().any(|secret| text.contains(secret))
             || addresses::find(text).iter().any(|address| {
+                // A token can take the place of the user.
+                let token = address.scheme.contains("http").then_some(address.login);
                 address
                     .login
                     .split_once(':')
-                    .is_some_and(|(_, password)| is_literal(password))
+                    .map(|(_, password)| password)
+                    .or(token)
+                    .is_some_and(is_literal)
             })
     }
 

@@ -126,6 +126,14 @@ services:
       SETTINGS: '{"secret": "hidden5"}'
       HOOK: https://hooks.example/send?token=hidden6
       COPY: also hidden2
+      CHAT_WEBHOOK_URL: https://chat.example/hooks/hidden7
+      SOURCE: https://hidden8@git.example/shop.git
+      AUTHORIZATION: Basic hidden9
+      secretKeyBase: hiddenA
+      RELAY: smtp://me:$$hiddenB@mail.example
+      CHECK: curl -u me:hiddenC http://localhost
+      PING: mysqladmin ping -phidden
+      FLUSH: redis-cli -a hiddenD flushdb
       TOKEN_TTL: visible
 "#;
     let (manifest, notes) = import(&Folder::new("import-passwords"), &[("compose.yaml", file)]);
@@ -133,6 +141,65 @@ services:
         manifest.contains("visible") && !manifest.contains("hidden") && !notes.contains("hidden"),
         "{manifest}{notes}"
     );
+}
+
+#[test]
+fn no_guess_starts_a_second_server_on_a_volume_publishes_more_or_silently_joins_databases() {
+    let file = "
+services:
+  sql: {image: 'mysql:8', volumes: ['rows:/var/lib/mysql']}
+  copy: {image: acme/copy, volumes: ['rows:/rows:ro'], environment: {FROM: 'me:word@tcp(sql:3306)/shop'}}
+  db: {image: postgres}
+  web:
+    image: acme/web
+    environment: {DB_HOST: db, DB_NAME: one, OTHER: 'Host=db;Password=word'}
+    labels:
+      traefik.http.services.web.loadbalancer.server.port: 80
+      traefik.http.routers.most.rule: Host(`a.example`) && !PathPrefix(`/admin`)
+      traefik.http.routers.help.rule: Host(`b.example`) && PathPrefix(`/help`)";
+    let (manifest, notes) = import(&Folder::new("import-guesses"), &[("compose.yaml", file)]);
+    let services = spec(&manifest)["services"].take();
+    assert_eq!(
+        json!([services[0]["port"], services[0]["singleInstance"]]),
+        json!([3306, true]),
+        "{manifest}"
+    );
+    assert_eq!(
+        services[1]["routes"],
+        json!([{"name": "root", "host": "b.example", "path": "/help"}])
+    );
+    for note in [
+        "8: 'one' becomes the only database",
+        "8: a value in the Secret still has the old login",
+        "11: this rule is dropped",
+    ] {
+        assert!(notes.contains(note), "{notes}");
+    }
+}
+
+#[test]
+fn a_worker_gets_the_queues_of_its_command_however_they_are_written() {
+    for (command, queues) in [
+        (
+            "rq worker -v --url $$BROKER high low",
+            json!(["high", "low"]),
+        ),
+        ("celery -A shop worker -Qmails", json!(["mails"])),
+        (
+            "sh -c 'bundle exec sidekiq -q high,3 -q low'",
+            json!(["high", "low"]),
+        ),
+    ] {
+        let worker = json!({"image": "acme/shop", "command": command, "environment": {"BROKER": "redis://jobs?db=3"}});
+        let file = json!({"services": {"jobs": {"image": "redis"}, "worker": worker}}).to_string();
+        let (manifest, _) = import(&Folder::new("import-queues"), &[("compose.yaml", &file)]);
+        let source = spec(&manifest)["workers"][0]["source"]["redis"].take();
+        assert_eq!(
+            json!([source["queues"], source["database"]]),
+            json!([queues, 3]),
+            "{manifest}"
+        );
+    }
 }
 
 #[test]

@@ -17,6 +17,10 @@ use crate::kube::stable::fingerprint;
 /// becomes `migrate`.
 #[must_use]
 pub fn revision_fields(mut spec: Value) -> Value {
+    // Only the operator runs the query of a pool.
+    if let Some(Value::Object(source)) = spec.pointer_mut("/source/postgres") {
+        source.remove("query");
+    }
     if let Value::Object(fields) = &mut spec {
         // These fields change no pod.
         for field in [
