@@ -15,7 +15,8 @@ use tokio::time::{Instant, sleep};
 use super::Node;
 use crate::{
     history::{self, History},
-    pgbackrest, programs, sql,
+    pgbackrest::{self, STANZA},
+    programs, sql,
     wal::Segment,
 };
 
@@ -29,6 +30,21 @@ const LATE_AFTER: Duration = Duration::from_secs(90);
 /// For each file that waits, this directory has one with the same name and the ending [`READY`].
 const MARKS: &str = "pg_wal/archive_status";
 const READY: &str = ".ready";
+/// A promoted standby gives this ending to its last file of the old timeline. No recovery reads such a file.
+pub(super) const PARTIAL: &str = ".partial";
+/// Exit code of pgBackRest if the store has a file with the same name and other contents.
+const DUPLICATE: u8 = 45;
+
+/// The `archive_command`. A background process sends all waiting files, two at a time and over the same connections.
+///
+/// Two promotions from the same file of the log leave two [`PARTIAL`] files with one name. The store refuses the
+/// second one. That must count as a success, or PostgreSQL would try it for ever and archive nothing else.
+pub(super) fn command() -> String {
+    format!(
+        "pgbackrest --stanza={STANZA} --archive-async --process-max=2 archive-push %p; code=$?; \
+         case %f:$code in *{PARTIAL}:{DUPLICATE}) exit 0;; esac; exit $code"
+    )
+}
 
 /// Files of the log that are not archived yet.
 #[derive(Default)]
@@ -156,4 +172,24 @@ async fn complete(node: &Node) -> Result<()> {
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    #[test]
+    fn only_a_second_partial_file_may_be_refused() {
+        for (file, of_push, expected) in [
+            ("34.partial", 45, 0),
+            ("34.partial", 49, 49),
+            ("34", 45, 45),
+            ("34", 0, 0),
+        ] {
+            let command = super::command().replace("%f", file);
+            let script = format!("pgbackrest() {{ return {of_push}; }}; {command}");
+            let status = Command::new("sh").args(["-c", &script]).status().unwrap();
+            assert_eq!(status.code(), Some(expected), "{file}");
+        }
+    }
 }

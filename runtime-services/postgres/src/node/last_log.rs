@@ -82,7 +82,8 @@ pub(crate) async fn close_for_patroni() -> Result<()> {
 
 /// Sends the files that a primary has left when it ended.
 pub(super) async fn send_remaining(node: &Node) -> Result<()> {
-    let names = archive::waiting_names(node)?;
+    let mut names = archive::waiting_names(node)?;
+    names.retain(|name| !name.ends_with(archive::PARTIAL));
     if names.is_empty() || node.backup_address.borrow().is_none() {
         return Ok(());
     }

@@ -9,8 +9,8 @@ use orlop_contract::{
     postgres::{CERTIFICATE, CONFIG_DIR, PRIVATE_KEY},
 };
 
-use super::Node;
-use crate::{pgbackrest::STANZA, programs};
+use super::{Node, archive};
+use crate::programs;
 
 pub(super) const FILE: &str = "/tmp/postgresql.conf";
 
@@ -22,11 +22,8 @@ pub(super) async fn write(node: &Node) -> Result<()> {
     text += &line("ssl_cert_file", &format!("{KEYS_DIR}/{CERTIFICATE}"));
     text += &line("ssl_key_file", &format!("{KEYS_DIR}/{PRIVATE_KEY}"));
     if node.config.backup_host.is_some() {
-        // A background process sends all waiting files, two at a time and over the same connections.
-        let push =
-            format!("pgbackrest --stanza={STANZA} --archive-async --process-max=2 archive-push %p");
         text += &line("archive_mode", "on");
-        text += &line("archive_command", &push);
+        text += &line("archive_command", &archive::command());
     }
     let data = node.volume.data();
     for (name, value) in &node.config.parameters {
