@@ -208,7 +208,9 @@ fn is_permanent(error: &anyhow::Error) -> bool {
     match error.downcast_ref::<kube::Error>() {
         Some(kube::Error::Api(status)) => (400..500).contains(&status.code) && status.code != 429,
         Some(_) => false,
-        None => true,
+        None => error
+            .downcast_ref::<std::io::Error>()
+            .is_none_or(|error| error.kind() != std::io::ErrorKind::TimedOut),
     }
 }
 

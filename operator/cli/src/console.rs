@@ -7,12 +7,16 @@
 mod pod;
 mod streams;
 
-use std::{io::IsTerminal as _, process::ExitCode, time::Duration};
+use std::{
+    io::IsTerminal as _,
+    process::ExitCode,
+    time::{Duration, Instant},
+};
 
 use anyhow::{Context as _, anyhow, bail};
 use k8s_openapi::api::{
     apps::v1::Deployment,
-    core::v1::{ContainerState, Pod},
+    core::v1::{ContainerState, ContainerStateTerminated, Pod, PodStatus},
 };
 use kube::{
     Api, ResourceExt as _,
@@ -24,8 +28,8 @@ use crate::{
     Failure,
     args::{self, Connection},
     cluster::{Cluster, read_again},
-    forward::step,
-    release,
+    forward::{step, step_within},
+    output, release,
     terminal::printable,
 };
 
@@ -39,6 +43,8 @@ It needs the permissions to create, get and delete pods, to get pods/log, and to
 const START_MAX: Duration = Duration::from_mins(10);
 /// The kubelet reports the end of a container within seconds.
 const END_MAX: Duration = Duration::from_secs(30);
+/// Some causes of a slow start are only in the events of the pod, for example a missing Secret.
+const HINT_AFTER: Duration = Duration::from_secs(20);
 
 #[derive(clap::Args)]
 pub(crate) struct Args {
@@ -61,6 +67,7 @@ struct Console {
     name: String,
     container: String,
     has_terminal: bool,
+    timeout: Duration,
 }
 
 pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<ExitCode, Failure> {
@@ -92,6 +99,7 @@ pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<ExitCode
         name,
         container,
         has_terminal,
+        timeout: args.timeout,
     };
     let interrupted =
         futures::future::select_all(signals.iter_mut().map(|signal| Box::pin(signal.recv())));
@@ -118,17 +126,27 @@ pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<ExitCode
 impl Console {
     /// Returns the result, and whether the command may still run. A lost connection must not stop a script halfway.
     async fn attend(&self) -> (anyhow::Result<ExitCode>, bool) {
-        let has_started = |state: ContainerState| state.waiting.is_none().then_some(());
+        let has_started =
+            |state: ContainerState, _: &PodStatus| state.waiting.is_none().then_some(());
         if let Err(error) = self.wait_for("start", START_MAX, has_started).await {
             return (Err(error), false);
         }
         let ended = async {
             streams::connect(self).await?;
-            self.wait_for("end", END_MAX, |state| state.terminated)
-                .await
+            self.wait_for("end", END_MAX, |state, pod| {
+                state.terminated.map(|end| (self.was_late(&end, pod), end))
+            })
+            .await
         };
         match ended.await {
-            Ok(end) => {
+            Ok((true, _)) => (
+                Err(anyhow!(
+                    "the command was stopped after {} s: raise `--timeout`",
+                    self.timeout.as_secs()
+                )),
+                false,
+            ),
+            Ok((false, end)) => {
                 if let Some(reason) = end
                     .reason
                     .filter(|reason| !["Completed", "Error"].contains(&reason.as_str()))
@@ -143,8 +161,17 @@ impl Console {
                     false,
                 )
             }
+            Err(error) if output::is_closed(&error) => (Err(error), false),
             Err(error) => (Err(error), true),
         }
+    }
+
+    /// Whether Kubernetes has stopped the command. Its exit code does not tell: many programs answer SIGTERM with 0.
+    fn was_late(&self, end: &ContainerStateTerminated, pod: &PodStatus) -> bool {
+        let times = pod.start_time.as_ref().zip(end.finished_at.as_ref());
+        times.is_some_and(|(start, end)| {
+            Duration::try_from(end.0.duration_since(start.0)).is_ok_and(|time| time >= self.timeout)
+        })
     }
 
     /// Waits until `reached` returns something for the state of the container, and shows what is in its way.
@@ -152,10 +179,10 @@ impl Console {
         &self,
         event: &str,
         limit: Duration,
-        reached: impl Fn(ContainerState) -> Option<T>,
+        reached: impl Fn(ContainerState, &PodStatus) -> Option<T>,
     ) -> anyhow::Result<T> {
         let wait = async {
-            let mut shown = None;
+            let (mut shown, start) = (None, Instant::now());
             loop {
                 let pod =
                     read_again(async || step("read the pod", self.pods.get(&self.name)).await)
@@ -166,10 +193,14 @@ impl Console {
                     .iter()
                     .flatten()
                     .find(|container| container.name == self.container);
-                if let Some(result) = main.and_then(|main| reached(main.state.clone()?)) {
+                if let Some(result) = main.and_then(|main| reached(main.state.clone()?, &status)) {
                     return Ok(result);
                 }
                 let obstacle = pod::obstacle(&status).map(|text| printable(&text));
+                let obstacle = obstacle.or_else(|| {
+                    (start.elapsed() > HINT_AFTER)
+                        .then(|| format!("`kubectl describe pod {}` shows the cause", self.name))
+                });
                 if status.phase.as_deref() == Some("Failed") {
                     bail!("the pod has failed: {}", obstacle.unwrap_or_default());
                 }
@@ -179,6 +210,6 @@ impl Console {
                 shown = obstacle;
             }
         };
-        crate::forward::step_within(limit, &format!("see the {event} of the command"), wait).await
+        step_within(limit, &format!("see the {event} of the command"), wait).await
     }
 }

@@ -1,8 +1,11 @@
 //! Connects to pods through the Kubernetes API, and reads their credentials.
 
-use std::time::Duration;
+use std::{
+    io::{self, ErrorKind},
+    time::Duration,
+};
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, ensure};
 use bytes::Bytes;
 use http::{StatusCode, header::HOST, request};
 use k8s_openapi::api::core::v1::{Pod, Secret};
@@ -118,12 +121,13 @@ pub(crate) async fn step_within<T, E: Into<anyhow::Error>>(
     what: &str,
     step: impl Future<Output = Result<T, E>>,
 ) -> anyhow::Result<T> {
-    match tokio::time::timeout(limit, step).await {
-        Ok(result) => result
-            .map_err(Into::into)
-            .with_context(|| format!("failed to {what}")),
-        Err(_) => Err(anyhow!("failed to {what} within {} s", limit.as_secs())),
-    }
+    let Ok(result) = tokio::time::timeout(limit, step).await else {
+        let message = format!("failed to {what} within {} s", limit.as_secs());
+        return Err(io::Error::new(ErrorKind::TimedOut, message).into());
+    };
+    result
+        .map_err(Into::into)
+        .with_context(|| format!("failed to {what}"))
 }
 
 pub(crate) fn is_ready(pod: &Pod) -> bool {

@@ -6,10 +6,7 @@
 
 mod container;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    io::ErrorKind,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, stream};
@@ -82,16 +79,9 @@ pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<(), Fail
         Ok(())
     };
     match shown.await {
-        Err(error) if is_output_closed(&error) => Ok(()),
+        Err(error) if output::is_closed(&error) => Ok(()),
         result => Ok(result?),
     }
-}
-
-/// A reader such as `head` has all that it wants.
-fn is_output_closed(error: &anyhow::Error) -> bool {
-    error
-        .downcast_ref::<std::io::Error>()
-        .is_some_and(|error| error.kind() == ErrorKind::BrokenPipe)
 }
 
 /// Prints the last lines in the order of their times. Returns the number of logs that could not be read, such as

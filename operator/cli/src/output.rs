@@ -1,6 +1,6 @@
 //! Writes results to standard output.
 
-use std::io::Write as _;
+use std::io::{ErrorKind, Write as _};
 
 use anyhow::Context as _;
 use serde::Serialize;
@@ -11,6 +11,13 @@ use crate::args::Format;
 pub(crate) fn print(text: &str) -> anyhow::Result<()> {
     let written = std::io::stdout().lock().write_all(text.as_bytes());
     written.context("failed to write to standard output")
+}
+
+/// Whether the error only means that a reader such as `head` has all that it wants.
+pub(crate) fn is_closed(error: &anyhow::Error) -> bool {
+    error
+        .downcast_ref::<std::io::Error>()
+        .is_some_and(|error| error.kind() == ErrorKind::BrokenPipe)
 }
 
 pub(crate) fn print_value(value: &impl Serialize, format: Format) -> anyhow::Result<()> {

@@ -1,8 +1,9 @@
 //! A server, a scheduler, a worker and a job of one image share a migration and a volume.
 
 use anyhow::{Result, ensure};
-use orlop_suites::{WAIT_MAX, fixture, in_namespace, wait_for_reason};
+use orlop_suites::{TestNamespace, WAIT_MAX, built, fixture, in_namespace, wait_for_reason};
 use serde_json::Value;
+use tokio::process::Command;
 
 #[tokio::test]
 async fn no_program_starts_before_the_migration_of_its_version_and_all_share_their_files()
@@ -14,18 +15,7 @@ async fn no_program_starts_before_the_migration_of_its_version_and_all_share_the
             wait_for_reason(namespace, &broken, reason, &["code 3"], WAIT_MAX).await?;
             namespace.start(&application(next)?).await?;
         }
-        let print = "fs.readFileSync('/journal/starts', 'utf8').trim()";
-        let run = [
-            "run",
-            "app/web",
-            "-n",
-            namespace.name(),
-            "--keep-entrypoint",
-            "--",
-            "-p",
-            print,
-        ];
-        let journal = namespace.cluster.orlop_succeeds(&run).await?;
+        let journal = read_journal(namespace).await?;
         let mut lines: Vec<_> = journal.lines().collect();
         lines
             .chunks_mut(5)
@@ -37,6 +27,23 @@ async fn no_program_starts_before_the_migration_of_its_version_and_all_share_the
         Ok(())
     })
     .await
+}
+
+/// Node runs its input only when that has ended.
+async fn read_journal(namespace: &TestNamespace) -> Result<String> {
+    let script = "process.stdout.write(fs.readFileSync('/journal/starts')); process.exitCode = 7";
+    let mut shell = Command::new("sh");
+    shell.args([
+        "-c",
+        r#"echo "$1" | "$0" run app/web -n "$2" --keep-entrypoint -- -"#,
+    ]);
+    shell.arg(built("orlop")?).args([script, namespace.name()]);
+    let output = namespace
+        .cluster
+        .output(shell, "orlop run", WAIT_MAX)
+        .await?;
+    ensure!(output.status.code() == Some(7), "{output:?}");
+    Ok(String::from_utf8(output.stdout)?)
 }
 
 fn application(version: &str) -> Result<Value> {

@@ -9,7 +9,7 @@ use std::{
     pin::pin,
 };
 
-use anyhow::Context as _;
+use anyhow::{Context as _, anyhow};
 use futures::{AsyncReadExt as _, SinkExt as _, channel::mpsc::Sender};
 use kube::api::{AttachParams, AttachedProcess, LogParams, TerminalSize};
 use rustix::termios::{self, OptionalActions, Termios};
@@ -45,17 +45,23 @@ pub(super) async fn connect(console: &Console) -> anyhow::Result<()> {
         Err(error) => {
             // That is no failure if the command has already ended.
             console
-                .wait_for("end", super::END_MAX, |state| state.terminated)
+                .wait_for("end", super::END_MAX, |state, _| state.terminated)
                 .await
                 .context(error)?;
             return print_log(console, false).await;
         }
     };
-    let input = send_input(
-        attached
-            .stdin()
-            .context("failed to get the input of the command")?,
-    );
+    let (command, status) = attached
+        .stdin()
+        .zip(attached.take_status())
+        .context("failed to get the input of the command")?;
+    let input = async {
+        tokio::select! {
+            sent = send_input(command) => sent,
+            // Only the missing status tells a lost connection from the end of the command.
+            None = status => Err(anyhow!("failed to send all input, because the connection was lost")),
+        }
+    };
     let output = async {
         if is_terminal {
             show_terminal(console, &mut attached).await
@@ -136,16 +142,12 @@ async fn send_input(mut command: impl AsyncWrite + Unpin) -> anyhow::Result<()> 
         }
     });
     while let Some(chunk) = chunks.recv().await {
-        // A command may end before it has read everything.
-        if command
+        command
             .write_all(&chunk.context("failed to read the input")?)
-            .await
-            .is_err()
-        {
-            break;
-        }
+            .await?;
     }
-    Ok(())
+    // The library does not notice that its stream is dropped.
+    Ok(command.shutdown().await?)
 }
 
 async fn send_sizes(mut sizes: Sender<TerminalSize>) -> anyhow::Result<()> {

@@ -9,7 +9,6 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::{Api, ResourceExt as _, api::LogParams};
 use tokio::time::timeout;
 
-use super::is_output_closed;
 use crate::{Failure, cluster::Cluster, forward::STEP_TIMEOUT, output, terminal::printable};
 
 /// A longer line is shown in pieces.
@@ -108,7 +107,7 @@ impl ContainerLog {
             .await;
         let had_failed = std::mem::replace(&mut self.progress.has_failed, result.is_err());
         match result {
-            Err(error) if is_output_closed(&error) => return Err(error),
+            Err(error) if output::is_closed(&error) => return Err(error),
             Err(error) if !had_failed => Failure::warn(&error),
             _ => (),
         }
