@@ -25,7 +25,7 @@ static SCRIPT: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("cou
 
 /// As the last line of the script has it.
 type Answer = (
-    Vec<(bool, u32, u32)>,
+    Vec<(bool, bool, u32, u32)>,
     Vec<String>,
     bool,
     bool,
@@ -105,15 +105,17 @@ impl Client {
         let (numbers, running, needs_worker, evicts_jobs, cursor, found) =
             answer.map_err(|error| failure(&error))?;
         self.cursor = cursor;
-        let queues = names
-            .iter()
-            .zip(numbers)
-            .map(|(name, (exists, waiting, running))| QueueCount {
-                name: name.clone(),
-                exists,
-                waiting: waiting.into(),
-                running: running.into(),
-            });
+        let queues =
+            names
+                .iter()
+                .zip(numbers)
+                .map(|(name, (exists, is_paused, waiting, running))| QueueCount {
+                    name: name.clone(),
+                    exists,
+                    is_paused,
+                    waiting: waiting.into(),
+                    running: running.into(),
+                });
         let mut counts = Counts {
             queues: queues.collect(),
             running,

@@ -115,11 +115,13 @@ function bull.count()
     queue.exists = has(name .. ':id') or has(name .. ':meta') or has(name .. ':stalled-check')
     queue.running = call('LLEN', name .. ':active')
     add_running(call('LRANGE', name .. ':active', -1, -1), name)
-    -- No worker would get the jobs of a paused queue.
-    if not has(name .. ':meta-paused') and call('HEXISTS', name .. ':meta', 'paused') == 0 then
-      -- Before version 5, BullMQ puts a marker for delayed jobs into the list.
-      local markers = (call('LINDEX', name .. ':wait', -1) or ''):find('^0:') and 1 or 0
-      queue.waiting = call('LLEN', name .. ':wait') - markers + call('ZCARD', name .. ':prioritized')
+    queue.is_paused = has(name .. ':meta-paused') or call('HEXISTS', name .. ':meta', 'paused') == 1
+    -- Before version 5, BullMQ puts a marker for delayed jobs into the list.
+    local markers = (call('LINDEX', name .. ':wait', -1) or ''):find('^0:') and 1 or 0
+    queue.waiting = call('LLEN', name .. ':wait') - markers + call('ZCARD', name .. ':prioritized')
+    if queue.is_paused then
+      queue.waiting = queue.waiting + call('LLEN', name .. ':paused')
+    else
       -- A score has milliseconds, and twelve further bits for the order of the jobs.
       add_delayed(queue, name .. ':delayed', 1000 * 2 ^ 12)
     end
@@ -236,6 +238,7 @@ function rq.count()
   for name, queue in pairs(queues) do
     local list, started = 'queue:' .. name, 'wip:' .. name
     queue.exists = call('SISMEMBER', 'queues', prefix .. list) == 1 or has('workers:' .. name)
+    queue.is_paused = has('suspended')
     queue.waiting = call('LLEN', list)
     add_delayed(queue, 'scheduled:' .. name, 1)
     -- The score of a started job is the time at which it counts as abandoned.
@@ -257,7 +260,7 @@ local numbers, is_complete = {}, true
 for index = 4, #ARGV do
   local queue = queues[ARGV[index]]
   local exists = queue.exists or queue.waiting + queue.running > 0
-  table.insert(numbers, { exists and 1 or 0, queue.waiting, queue.running })
+  table.insert(numbers, { exists and 1 or 0, queue.is_paused and 1 or 0, queue.waiting, queue.running })
   is_complete = is_complete and exists
 end
 if not is_complete then

@@ -66,6 +66,7 @@ impl Client {
             queues: vec![QueueCount {
                 name: String::new(),
                 exists: true,
+                is_paused: false,
                 waiting,
                 running,
             }],

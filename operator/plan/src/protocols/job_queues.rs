@@ -108,6 +108,8 @@ pub struct QueueCount {
     pub name: String,
     /// Whether a job or a worker has left a trace of it.
     pub exists: bool,
+    /// Whether a user has stopped it in the library, so that no worker would get its jobs.
+    pub is_paused: bool,
     /// With prioritised jobs, and delayed ones that are due.
     pub waiting: u64,
     pub running: u64,
@@ -181,8 +183,8 @@ impl JobQueuesReading {
                 .fold(0, u64::saturating_add)
         };
         let running = sum(|queue| queue.running);
-        let waiting =
-            sum(|queue| queue.waiting).max(u64::from(counts.needs_worker && running == 0));
+        let waiting = sum(|queue| if queue.is_paused { 0 } else { queue.waiting })
+            .max(u64::from(counts.needs_worker && running == 0));
         if let Some(NewestSample::Current(before)) = self.window().map(|window| window.newest(at)) {
             let busy = u128::from(before.unacknowledged)
                 * at.duration_since(before.at).unsigned_abs().as_micros();

@@ -85,6 +85,25 @@ fn a_follower_gets_new_pods_only_after_the_migration_of_the_present_spec_but_can
     );
 }
 
+#[test]
+fn a_service_and_the_renamed_follower_that_it_uses_do_not_wait_for_each_other() {
+    let spec = |follower: &str| {
+        json!({"services": [
+            {"name": "web", "image": "web", "port": 80, "uses": [{"name": follower}], "release": {"migrate": {"args": ["migrate"]}}},
+            {"name": follower, "image": "web", "port": 80, "migratedBy": "web"},
+        ]})
+    };
+    let observed = &mut Observed::default();
+    apply(&spec("old"), observed);
+    let mut renamed = application(&spec("new"));
+    // The first pass only records who needs the old service.
+    renamed.status = Some(plan(&renamed, observed, &settings(), Timestamp::UNIX_EPOCH).status);
+    for write in plan(&renamed, observed, &settings(), Timestamp::UNIX_EPOCH).writes {
+        store(&mut observed.children, write, 1);
+    }
+    assert_eq!(service("shop-web", observed).spec.uses[0].name, "new");
+}
+
 fn mount(volume: &str, folder: &str) -> Value {
     json!({"name": folder, "path": format!("/{folder}"), "shared": {"name": volume, "folder": folder}})
 }

@@ -49,6 +49,7 @@ fn counts(waiting: u64, running: u64) -> Counts {
         queues: vec![QueueCount {
             name: "mails".to_owned(),
             exists: true,
+            is_paused: false,
             waiting,
             running,
         }],
@@ -142,6 +143,17 @@ fn a_job_that_is_due_soon_gets_one_worker() {
             100
         ),
         1
+    );
+}
+
+#[test]
+fn a_paused_queue_is_reported_and_gets_no_worker() {
+    let (mut simulation, mut paused) = (pool(), counts(100, 0));
+    paused.queues[0].is_paused = true;
+    assert_eq!(simulation.answers(&paused, 2), 0);
+    assert_eq!(
+        simulation.message(),
+        "no worker is needed, but the queue 'mails' is paused"
     );
 }
 

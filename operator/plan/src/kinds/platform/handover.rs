@@ -50,7 +50,8 @@ impl Handover<'_> {
             let mut dropped = old.difference(&new).filter(is_service);
             dropped.find(|name| self.can_serve(name))?;
             // Its new spec does not count, or two services could wait for each other.
-            let mut added = new.difference(&old).filter(is_service);
+            let added = new.difference(&old).filter(is_service);
+            let mut added = added.filter(|name| !self.is_migrated_by(name, &declared.name()));
             let awaited = added.find(|name| self.reported(name) != Reason::Available)?;
             let why = format!(
                 "it keeps its old spec until '{}' is ready",
@@ -59,6 +60,13 @@ impl Handover<'_> {
             (!self.blocks_a_volume(live)).then(|| (declared.name(), why))
         });
         held.collect()
+    }
+
+    /// Such a service starts only after the other one has got its new spec, which therefore cannot wait for it.
+    fn is_migrated_by(&self, follower: &ObjectName, leader: &ObjectName) -> bool {
+        let (follower, leader) = (self.component(follower), Some(self.component(leader)));
+        let mut services = self.platform.spec.services.iter();
+        services.any(|service| service.name == follower && service.migrated_by == leader)
     }
 
     /// `is_routed`: whether a pod of the edge may send requests to a service.

@@ -132,6 +132,8 @@ pub(super) fn warning(pool: &ValidatedPool, reading: &JobQueuesReading) -> Optio
             missing.join("' or '")
         ));
     }
+    let paused = reading.queues.iter().filter(|queue| queue.is_paused);
+    remarks.extend(paused.map(|queue| format!("the queue '{}' is paused", queue.name)));
     if reading.evicts_jobs {
         remarks.push(format!(
             "cache '{cache}' removes jobs when it is full: set its `maxmemory-policy` to `noeviction`"
