@@ -125,6 +125,11 @@ fn value_of(body: &Body) -> Value {
 }
 
 fn normalise(value: &mut Value) {
+    // The number depends on the history, but whether it is the current one does not.
+    let generation = value["metadata"]["generation"].clone();
+    if let Some(migrated) = value.pointer_mut("/status/migratedGeneration") {
+        *migrated = (*migrated == generation).into();
+    }
     let kind = value["kind"].as_str().and_then(Kind::parse);
     let Value::Object(fields) = value else {
         return;
