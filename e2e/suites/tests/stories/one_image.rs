@@ -31,7 +31,8 @@ async fn no_program_starts_before_the_migration_of_its_version_and_all_share_the
 
 /// Node runs its input only when that has ended.
 async fn read_journal(namespace: &TestNamespace) -> Result<String> {
-    let script = "process.stdout.write(fs.readFileSync('/journal/starts')); process.exitCode = 7";
+    let script =
+        "process.stdout.write(require('fs').readFileSync('/journal/starts')); process.exitCode = 7";
     let mut shell = Command::new("sh");
     shell.args([
         "-c",
