@@ -43,7 +43,7 @@ pub(crate) struct Client {
 
 impl Client {
     pub(crate) async fn open(
-        login: &Question,
+        question: &Question,
         queues: &RedisQueues,
         stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
         tasks: &mut JoinSet<()>,
@@ -51,11 +51,11 @@ impl Client {
         let mut settings = RedisConnectionInfo::default()
             .set_db(queues.database.into())
             .set_skip_set_lib_name();
-        if !login.user.is_empty() {
-            settings = settings.set_username(&login.user);
+        if !question.user.is_empty() {
+            settings = settings.set_username(&question.user);
         }
-        if !login.password.reveal().is_empty() {
-            settings = settings.set_password(login.password.reveal());
+        if !question.password.reveal().is_empty() {
+            settings = settings.set_password(question.password.reveal());
         }
         let mut config = AsyncConnectionConfig::new().set_response_timeout(None);
         let mut heartbeats = None;

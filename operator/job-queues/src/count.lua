@@ -128,6 +128,7 @@ function bull.count()
   end
 end
 
+-- A pattern of Redis has no alternatives. This one matches both endings and few other keys.
 function bull.search()
   search_keys('*:[im][de]*', function(key)
     add_found(key:match('^(.+):id$') or key:match('^(.+):meta$'))
@@ -247,6 +248,7 @@ function rq.count()
     -- Only a worker recovers the jobs that a killed one has left in these keys.
     needs_worker = needs_worker or has(started) or has(list .. ':intermediate') or has('ready:' .. name)
   end
+  needs_worker = needs_worker and not has('suspended')
 end
 
 function rq.search()

@@ -23,7 +23,7 @@ pub(crate) struct Client {
 
 impl Client {
     pub(crate) async fn open(
-        login: &Question,
+        question: &Question,
         database: &str,
         query: &str,
         stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
@@ -31,8 +31,8 @@ impl Client {
     ) -> Result<Self, ReadFailure> {
         let mut config = Config::new();
         config
-            .user(&login.user)
-            .password(login.password.reveal())
+            .user(&question.user)
+            .password(question.password.reveal())
             .dbname(database);
         // The caller's stream is already encrypted, if it has to be.
         config
