@@ -104,6 +104,31 @@ fn a_service_and_the_renamed_follower_that_it_uses_do_not_wait_for_each_other() 
     assert_eq!(service("shop-web", observed).spec.uses[0].name, "new");
 }
 
+#[test]
+fn a_renamed_follower_stays_while_its_successor_waits_for_the_migration() {
+    let spec = |follower: &str| {
+        json!({"services": [
+            {"name": "web", "image": follower, "port": 80, "release": {"migrate": {"args": ["migrate"]}}},
+            {"name": follower, "image": "web", "migratedBy": "web"},
+        ]})
+    };
+    let observed = &mut Observed::default();
+    apply(&spec("old"), observed);
+    let mut renamed = application(&spec("new"));
+    for _ in 0..4 {
+        let planned = plan(&renamed, observed, &settings(), Timestamp::UNIX_EPOCH);
+        assert_eq!(planned.status.retiring[0].needed_by, ["new"]);
+        renamed.status = Some(planned.status);
+        for write in planned.writes {
+            store(&mut observed.children, write, 1);
+        }
+    }
+    assert_eq!(
+        service("shop-new", observed).spec.image.as_deref(),
+        Some("web")
+    );
+}
+
 fn mount(volume: &str, folder: &str) -> Value {
     json!({"name": folder, "path": format!("/{folder}"), "shared": {"name": volume, "folder": folder}})
 }

@@ -82,7 +82,9 @@ impl Handover<'_> {
             for old in &undeclared {
                 let name = old.name();
                 let declared = self.declared.iter().filter(|new| {
-                    let is_needed = self.has_used(&new.name(), &name) || is_successor(new, old);
+                    let is_needed = self.has_used(&new.name(), &name)
+                        || is_successor(new, old)
+                        || self.may_succeed_after_migration(new, old);
                     is_needed && !self.has_taken_over(new)
                 });
                 let others = retiring.keys().filter(|user| self.has_used(user, &name));
@@ -97,6 +99,21 @@ impl Handover<'_> {
             }
         }
         retiring
+    }
+
+    /// Whether `new` has never started because it waits for a migration. It may be `old` under another name, which
+    /// must keep working while that migration fails. A single instance must not meet its successor, so it never stays.
+    fn may_succeed_after_migration(&self, new: &Object, old: &Object) -> bool {
+        let (Object::AppService(_), Object::AppService(old)) = (new, old) else {
+            return false;
+        };
+        let (name, mut services) = (
+            self.component(&new.name()),
+            self.platform.spec.services.iter(),
+        );
+        !old.spec.container.single_instance
+            && self.live(&new.name()).is_none()
+            && services.any(|service| service.name == name && service.migrated_by.is_some())
     }
 
     /// Whether the status has all users but the edge, whose configurations show what it uses.
