@@ -40,6 +40,7 @@ jobs:
         - database
         - delivery
         - documents
+        - dumps
         - environments
         - jobs
         - laptop

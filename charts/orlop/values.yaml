@@ -16,6 +16,7 @@ images:
   mongodb: docker.io/library/mongo:8.0.26
   # -- Image of the backup server of a MongoDB, and of the Jobs that restore it.
   mongodbBackup: orlop.dev/orlop-mongodb-backup:0.3.0
+  volumeBackup: orlop.dev/orlop-volume-backup:0.3.0
   # -- Image of RabbitMQ, for BrokerTiers that declare no image.
   rabbitmq: orlop.dev/orlop-rabbitmq:0.3.0
   # -- Image of CacheTiers that declare no image.

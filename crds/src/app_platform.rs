@@ -20,7 +20,7 @@ use crate::{
 
 pub use job::{ConcurrencyPolicy, JobComponent, JobRun, RunPhase};
 pub use secret::{GeneratedSecret, SecretEncoding, SecretRecord};
-pub use volume::SharedVolume;
+pub use volume::{SharedVolume, VolumeBackups, VolumeStatus};
 
 /// Desired components of the application.
 #[derive(CustomResource, Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -398,6 +398,9 @@ crate::status! {
         /// Generated secrets that have had a value. If the Secret of one is missing, it counts as lost.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pub secrets: Vec<SecretRecord>,
+        /// State of each shared volume.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub volumes: Vec<VolumeStatus>,
         /// Certificates that the edge serves.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pub certificates: Vec<CertificateStatus>,

@@ -7,6 +7,7 @@ mod restores;
 use std::collections::BTreeMap;
 
 use kube::CustomResource;
+use orlop_contract::postgres::Privilege;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -113,7 +114,7 @@ impl DatabaseTierSpec {
 ]))]
 pub struct Postgres {
     /// Container image that is compatible with the official one of the same major version. With
-    /// `standbys`, `locale`, `parameters`, `extensions`, `pooler` or `backup`, it also needs the programs
+    /// `standbys`, `locale`, `parameters`, `extensions`, `privileges`, `pooler` or `backup`, it also needs the programs
     /// that Orlop's image has for them. Default: Orlop's image, in the version of the last restart.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512), regex(pattern = rules::IMAGE))]
@@ -157,13 +158,19 @@ pub struct Postgres {
     pub parameters: BTreeMap<String, ParameterValue>,
 
     /// Extensions that are created in the database, for example `vector` or `pg_trgm`. A change
-    /// restarts the nodes. An extension that leaves the list is not dropped. Default: none.
+    /// restarts the nodes. Clients may drop, create and update these, and Orlop drops none. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
         length(max = 64),
         inner(length(min = 1, max = 63), regex(pattern = rules::HEADER_WORD))
     )]
     pub extensions: Vec<String>,
+
+    /// What the user of the binding may do outside of its own database. A change restarts the nodes.
+    /// Default: nothing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 2), extend("x-kubernetes-list-type" = "set"))]
+    pub privileges: Vec<Privilege>,
 
     /// PgBouncer, which lets many clients share few connections, one transaction at a time. Its
     /// address is `pooled-uri` in the binding. Default: none.

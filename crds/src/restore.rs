@@ -1,4 +1,4 @@
-//! Restore: replaces the data of a database by an earlier state, once.
+//! Restore: replaces the data of a database or of a shared volume by an earlier state, once.
 
 use kube::CustomResource;
 use orlop_contract::backup::Recovery;
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{database_tier::Store, rules};
 
-/// The database, the origin of its new data, and the state to reach. Only `confirmed` can be changed.
+/// The database or the volume, the origin of its new data, and the state to reach. Only `confirmed` can be changed.
 #[derive(CustomResource, Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[kube(
     group = "orlop.dev",
@@ -18,28 +18,44 @@ use crate::{database_tier::Store, rules};
     status = "RestoreStatus",
     category = "orlop",
     derive = "PartialEq",
-    doc = "Replaces the data of a database by an earlier state. It runs once for each name, also if the object is created again.",
+    doc = "Replaces the data of a database or of a shared volume by an earlier state. It runs once for each name, also if the object is created again.",
     validation = kube::core::Rule::new(rules::SHORT_NAME).message(rules::SHORT_NAME_MESSAGE),
-    printcolumn(name = "Database", type_ = "string", json_path = ".spec.database")
+    printcolumn(name = "Database", type_ = "string", json_path = ".spec.database"),
+    printcolumn(name = "Volume", type_ = "string", json_path = ".spec.volume")
 )]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = [
+    {"rule": "has(self.database) != has(self.volume)", "message": "exactly one of `database`, `volume` must be set"},
+    rules::immutable("volume", "''", "Restore"),
     {
-        "rule": "self.database == oldSelf.database && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.to) == has(oldSelf.to) && (!has(self.to) || self.to == oldSelf.to)",
+        "rule": "has(self.volume) ? !(has(self.from) && has(self.from.database)) && !(has(self.to) && has(self.to.point)) : !(has(self.from) && has(self.from.volume))",
+        "message": "`from.database` and `to.point` must only be set with `database`, and `from.volume` only with `volume`"
+    },
+    {
+        "rule": "(!has(self.database) || !has(oldSelf.database) || self.database == oldSelf.database) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.to) == has(oldSelf.to) && (!has(self.to) || self.to == oldSelf.to)",
         "message": "`database`, `from` and `to` cannot be changed, because a Restore runs once; create another Restore"
     },
     {
-        "rule": "!has(self.from) || !has(self.from.oldData) || !(has(self.to) || has(self.from.database) || has(self.from.store))",
-        "message": "`to`, `from.database` and `from.store` must not be set with `from.oldData`"
+        "rule": "!has(self.from) || !has(self.from.oldData) || !(has(self.to) || has(self.from.database) || has(self.from.volume) || has(self.from.store))",
+        "message": "`to`, `from.database`, `from.volume` and `from.store` must not be set with `from.oldData`"
     }
 ]))]
 pub struct RestoreSpec {
     /// Name of the DatabaseTier whose data is replaced. It serves no clients meanwhile. A new
     /// DatabaseTier waits for its Restore, and so starts with the restored data.
+    /// Exactly one of `database` and `volume` must be set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 52), regex(pattern = rules::LABEL))]
-    pub database: String,
+    pub database: Option<String>,
 
-    /// Origin of the data. Default: the backups of `database`.
+    /// The shared volume whose files are replaced, as `<application>.<volume>`. Its programs keep
+    /// running, and those of a new application wait for the Restore.
+    /// Exactly one of `database` and `volume` must be set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 3, max = 51), regex(pattern = rules::SHARED_VOLUME))]
+    pub volume: Option<String>,
+
+    /// Origin of the data. Default: the backups of `database` or `volume`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<RestoreOrigin>,
 
@@ -53,6 +69,17 @@ pub struct RestoreSpec {
     pub confirmed: bool,
 }
 
+impl RestoreSpec {
+    /// Name of the database or of the volume. Only that of a volume has a dot.
+    #[must_use]
+    pub fn subject(&self) -> &str {
+        self.database
+            .as_deref()
+            .or(self.volume.as_deref())
+            .unwrap_or_default()
+    }
+}
+
 /// Origin of the restored data.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -63,8 +90,14 @@ pub struct RestoreOrigin {
     #[schemars(length(min = 1, max = 52), regex(pattern = rules::LABEL))]
     pub database: Option<String>,
 
-    /// Store with the backups, as that DatabaseTier declared it. It is only read. Default: the store
-    /// of the Backup in `to.backup`, or else the present store of that DatabaseTier.
+    /// The shared volume whose backups are read. With `store`, it does not have to exist. Default: the
+    /// volume of the Backup in `to.backup`, or else `volume`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 3, max = 51), regex(pattern = rules::SHARED_VOLUME))]
+    pub volume: Option<String>,
+
+    /// Store with the backups, as that database or volume declared it. It is only read. Default: the store
+    /// of the Backup in `to.backup`, or else its present store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub store: Option<Store>,
 
@@ -84,7 +117,8 @@ pub struct RestoreOrigin {
 }]))]
 pub struct RestoreTarget {
     /// Time with its offset, for example `2026-03-01T14:30:00+01:00`. The result has all transactions
-    /// that were committed until then. Exactly one of `time`, `backup` and `point` must be set.
+    /// that were committed until then, or for a volume the files of the last backup until then.
+    /// Exactly one of `time`, `backup` and `point` must be set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub time: Option<String>,
@@ -105,7 +139,7 @@ pub struct RestoreTarget {
 crate::status! {
     /// Progress and result of the restore.
     pub struct RestoreStatus {
-        /// Absent while the target is checked. `Accepted`: the database can reach it. The other
+        /// Absent while the target is checked. `Accepted`: it can be reached. The other
         /// phases are final.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub phase: Option<RestorePhase>,
@@ -115,6 +149,12 @@ crate::status! {
         /// What has happened, in a final phase.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub result: Option<String>,
+        /// For a volume: the user to which the files belong, if the first Job ran as another one.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub user: Option<i64>,
+        /// For a volume: whether it has no replaced files of this Restore any more.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        pub discarded: bool,
     }
 }
 

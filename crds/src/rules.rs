@@ -11,6 +11,8 @@ pub use self::meanings::pattern_meaning;
 
 /// RFC 1035 label: Services.
 pub(crate) const LABEL: &str = "^[a-z]([-a-z0-9]*[a-z0-9])?$";
+/// A shared volume: `<application>.<volume>`.
+pub(crate) const SHARED_VOLUME: &str = "^[a-z]([-a-z0-9]*[a-z0-9])?\\.[a-z]([-a-z0-9]*[a-z0-9])?$";
 /// Name of a queue that an application declares itself.
 pub(crate) const QUEUE: &str = "^[-a-zA-Z0-9._:/@+]+$";
 /// Name or prefix of a job library's queue. Braces are a hash tag of Redis.

@@ -71,7 +71,7 @@ macro_rules! status {
             pub observed_generation: Option<i64>,
             /// State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
             /// `Released`, a service with `scale` adds `ScalingActive`, a database with `backup` adds
-            /// `DataProtected`, and what writes NetworkPolicies adds `Isolated`.
+            /// `DataProtected`, as does an application for its volumes, and what writes NetworkPolicies adds `Isolated`.
             #[serde(default, skip_serializing_if = "Vec::is_empty")]
             #[schemars(extend(
                 "x-kubernetes-list-type" = "map",

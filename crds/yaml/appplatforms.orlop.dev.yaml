@@ -2978,7 +2978,7 @@ spec:
                             query:
                               description: |-
                                 SQL whose first value must not be false, 0 or null. A MongoDB needs a command as JSON that finds
-                                something, such as `{"count": "orders"}`, and has `ping` as its default. Default: `select true`.
+                                something, such as `{"count": "orders"}`, and has `ping` as its default. A shared volume takes none. Default: `select true`.
                               maxLength: 4096
                               minLength: 1
                               type: string
@@ -2995,8 +2995,8 @@ spec:
                           type: object
                         schedule:
                           description: |-
-                            Times of the backups in cron syntax and in UTC, for example `30 3 * * *`. Changes are archived
-                            every minute whatever the schedule, so more backups only make a restore faster. Default:
+                            Times of the backups in cron syntax and in UTC, for example `30 3 * * *`. A database also archives
+                            its changes every minute, so more backups only make its restore faster. Default:
                             @daily.
                           maxLength: 100
                           minLength: 6
@@ -3054,14 +3054,14 @@ spec:
                               - secretName
                               type: object
                             volume:
-                              description: >-
-                                The claim `<database>-pg-backup` or `<database>-mongo-backup`. It is lost with
-                                the cluster.
+                              description: |-
+                                The claim `<database>-pg-backup`, `<database>-mongo-backup` or
+                                `<application>-<volume>-files-backup`. It is lost with the cluster.
                               properties:
                                 storage:
                                   description: |-
                                     Size of the volume. It can grow if the storage class allows it. Default: three times the
-                                    `storage` of the database, for each shard.
+                                    `storage` of the database for each shard, or the `size` of the shared volume.
                                   maxLength: 20
                                   minimum: 0.0
                                   pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
@@ -3072,7 +3072,7 @@ spec:
                                       quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                                       quantity(string(self)).compareTo(quantity('64Ti')) <= 0
                                 storageClassName:
-                                  description: "Storage class of a new volume. Default: that of the database."
+                                  description: "Storage class of a new volume. Default: that of the data."
                                   maxLength: 253
                                   minLength: 1
                                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -3333,7 +3333,7 @@ spec:
                         extensions:
                           description: |-
                             Extensions that are created in the database, for example `vector` or `pg_trgm`. A change
-                            restarts the nodes. An extension that leaves the list is not dropped. Default: none.
+                            restarts the nodes. Clients may drop, create and update these, and Orlop drops none. Default: none.
                           items:
                             maxLength: 63
                             minLength: 1
@@ -3344,7 +3344,7 @@ spec:
                         image:
                           description: |-
                             Container image that is compatible with the official one of the same major version. With
-                            `standbys`, `locale`, `parameters`, `extensions`, `pooler` or `backup`, it also needs the programs
+                            `standbys`, `locale`, `parameters`, `extensions`, `privileges`, `pooler` or `backup`, it also needs the programs
                             that Orlop's image has for them. Default: Orlop's image, in the version of the last restart.
                           maxLength: 512
                           minLength: 1
@@ -3380,6 +3380,19 @@ spec:
                               minimum: 1.0
                               type: integer
                           type: object
+                        privileges:
+                          description: |-
+                            What the user of the binding may do outside of its own database. A change restarts the nodes.
+                            Default: nothing.
+                          items:
+                            description: The attributes `CREATEDB` and `CREATEROLE` of a role.
+                            enum:
+                            - CreateDatabases
+                            - CreateRoles
+                            type: string
+                          maxItems: 2
+                          type: array
+                          x-kubernetes-list-type: set
                         resources:
                           description: |-
                             CPU and memory of the database. The sizes of its buffers follow from the memory limit.
@@ -7943,6 +7956,177 @@ spec:
                       maxItems: 2
                       type: array
                       x-kubernetes-list-type: set
+                    backup:
+                      description: "Backups, which a Restore needs. Default: none."
+                      properties:
+                        keep:
+                          description: "How far back a restore can reach, rounded up to whole days. Default: 168h."
+                          maxLength: 32
+                          pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be at least 24h and at most 87600h
+                            rule: duration(self) >= duration('24h') && duration(self) <= duration('87600h')
+                        resources:
+                          description: "CPU and memory of the backup server. Default: requests of 10m and 32Mi, and a limit of 512Mi."
+                          properties:
+                            limits:
+                              description: "Above them, the container is throttled (CPU) or killed (memory). Default: none."
+                              properties:
+                                cpu:
+                                  description: "Cores, such as `500m`. Default: unset."
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                                  x-kubernetes-int-or-string: true
+                                memory:
+                                  description: "Bytes, such as `128Mi`. Default: unset."
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                                  x-kubernetes-int-or-string: true
+                              type: object
+                            requests:
+                              description: "Amounts that the node reserves. Default: `limits`."
+                              properties:
+                                cpu:
+                                  description: "Cores, such as `500m`. Default: unset."
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                                  x-kubernetes-int-or-string: true
+                                memory:
+                                  description: "Bytes, such as `128Mi`. Default: unset."
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                                  x-kubernetes-int-or-string: true
+                              type: object
+                          type: object
+                          x-kubernetes-validations:
+                          - message: "`requests.cpu` must be less than or equal to `limits.cpu`"
+                            rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
+                          - message: "`requests.memory` must be less than or equal to `limits.memory`"
+                            rule: "!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                        restoreDrill:
+                          description: "Regular test of the backups. Its result is in the condition `DataProtected`. Default: none."
+                          properties:
+                            query:
+                              description: |-
+                                SQL whose first value must not be false, 0 or null. A MongoDB needs a command as JSON that finds
+                                something, such as `{"count": "orders"}`, and has `ping` as its default. A shared volume takes none. Default: `select true`.
+                              maxLength: 4096
+                              minLength: 1
+                              type: string
+                            schedule:
+                              description: Times of the test in cron syntax and in UTC, for example `@weekly`.
+                              maxLength: 100
+                              minLength: 6
+                              pattern: >-
+                                ^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[0-9A-Za-z*?/,-]+(
+                                +[0-9A-Za-z*?/,-]+){4})$
+                              type: string
+                          required:
+                          - schedule
+                          type: object
+                        runAsUser:
+                          description: |-
+                            Numeric user that reads and restores the files. Private files of several users need 0, which is root.
+                            Default: 0 if a program of the volume has it, and otherwise the user to which the files belong.
+                          format: int64
+                          maximum: 2147483647.0
+                          minimum: 0.0
+                          type: integer
+                        schedule:
+                          description: |-
+                            Times of the backups in cron syntax and in UTC, for example `30 3 * * *`. A database also archives
+                            its changes every minute, so more backups only make its restore faster. Default:
+                            @daily.
+                          maxLength: 100
+                          minLength: 6
+                          pattern: >-
+                            ^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[0-9A-Za-z*?/,-]+(
+                            +[0-9A-Za-z*?/,-]+){4})$
+                          type: string
+                        store:
+                          description: "Where the backups are. Default: a volume of their own."
+                          properties:
+                            encryptionSecretName:
+                              description: |-
+                                Name of a Secret with the key `passphrase`, which encrypts the store. It must be
+                                set before the first backup, and no restore works without it. Default: no encryption.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              type: string
+                            s3:
+                              description: A bucket of Amazon S3 or of a compatible service.
+                              properties:
+                                bucket:
+                                  description: Name of an existing bucket.
+                                  maxLength: 63
+                                  minLength: 3
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  type: string
+                                endpoint:
+                                  description: "Address of a compatible service, for example `https://minio.storage:9000`. Default: Amazon S3."
+                                  maxLength: 270
+                                  pattern: ^https://[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?/?$
+                                  type: string
+                                path:
+                                  description: "Directory in the bucket. Each database needs its own. Default: `/<namespace>/<database>`."
+                                  maxLength: 512
+                                  minLength: 1
+                                  pattern: ^/[-a-zA-Z0-9._~/]*$
+                                  type: string
+                                region:
+                                  description: "Region of the bucket. Default: us-east-1."
+                                  maxLength: 63
+                                  minLength: 1
+                                  pattern: ^[-A-Za-z0-9._]+$
+                                  type: string
+                                secretName:
+                                  description: |-
+                                    Name of a Secret with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, and with
+                                    `ca.crt` if a private authority has signed the certificate of the service.
+                                  maxLength: 253
+                                  minLength: 1
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  type: string
+                              required:
+                              - bucket
+                              - secretName
+                              type: object
+                            volume:
+                              description: |-
+                                The claim `<database>-pg-backup`, `<database>-mongo-backup` or
+                                `<application>-<volume>-files-backup`. It is lost with the cluster.
+                              properties:
+                                storage:
+                                  description: |-
+                                    Size of the volume. It can grow if the storage class allows it. Default: three times the
+                                    `storage` of the database for each shard, or the `size` of the shared volume.
+                                  maxLength: 20
+                                  minimum: 0.0
+                                  pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
+                                  x-kubernetes-int-or-string: true
+                                  x-kubernetes-validations:
+                                  - message: must be at least 256Mi and at most 64Ti
+                                    rule: >-
+                                      quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
+                                      quantity(string(self)).compareTo(quantity('64Ti')) <= 0
+                                storageClassName:
+                                  description: "Storage class of a new volume. Default: that of the data."
+                                  maxLength: 253
+                                  minLength: 1
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  type: string
+                              type: object
+                          type: object
+                          x-kubernetes-validations:
+                          - message: "`volume` and `s3` must not both be set"
+                            rule: "!(has(self.volume) && has(self.s3))"
+                      type: object
                     deletion:
                       description: "Whether the volume stays when its owner is deleted. Default: Keep."
                       enum:
@@ -10547,7 +10731,7 @@ spec:
                 description: |-
                   State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
                   `Released`, a service with `scale` adds `ScalingActive`, a database with `backup` adds
-                  `DataProtected`, and what writes NetworkPolicies adds `Isolated`.
+                  `DataProtected`, as does an application for its volumes, and what writes NetworkPolicies adds `Isolated`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API
@@ -10725,6 +10909,183 @@ spec:
               summary:
                 description: Number of ready parts and of all parts, for example `3/3`.
                 type: string
+              volumes:
+                description: State of each shared volume.
+                items:
+                  description: State of a shared volume.
+                  properties:
+                    backup:
+                      description: Content of the store. Absent without a backup.
+                      properties:
+                        last:
+                          description: Label of the newest backup.
+                          type: string
+                        lastAt:
+                          description: Time at which the newest backup ended.
+                          format: date-time
+                          type: string
+                        reachableFrom:
+                          description: Oldest time that a Restore can reach.
+                          format: date-time
+                          type: string
+                        reachableUntil:
+                          description: |-
+                            Newest time that a Restore can reach. Absent while the archive follows the database, because
+                            every time up to the present can be reached then.
+                          format: date-time
+                          type: string
+                      required:
+                      - last
+                      - lastAt
+                      - reachableFrom
+                      type: object
+                    lostAt:
+                      description: Time at which an empty volume last replaced a lost one.
+                      format: date-time
+                      type: string
+                    name:
+                      description: Name in `volumes`.
+                      type: string
+                    oldData:
+                      description: >-
+                        Restores whose replaced files are on the volume. Only a volume with `backup`
+                        reports them.
+                      items:
+                        type: string
+                      type: array
+                    protectionCause:
+                      description: Why its backups do not work, with the fix as data.
+                      properties:
+                        component:
+                          description: "Name of the component in its application. For an object outside an application: its name."
+                          type: string
+                        detail:
+                          description: Problem, for example `image 'web:2' cannot be pulled`.
+                          type: string
+                        fix:
+                          description: Action that solves the problem.
+                          type: string
+                        object:
+                          description: >-
+                            Kind and name of the failing object, for example
+                            `Deployment/shop-web-0a1b2c3d4e`.
+                          type: string
+                        reason:
+                          description: Machine-readable reason, the same as in the `Ready` condition.
+                          enum:
+                          - NameTaken
+                          - InvalidSpec
+                          - RuleBroken
+                          - ApplyFailed
+                          - QuotaExceeded
+                          - PodsForbidden
+                          - ImagePullFailed
+                          - ConfigMissing
+                          - CertificateInvalid
+                          - DataConflict
+                          - TooFewZones
+                          - ResizeBlocked
+                          - VolumeInUse
+                          - VolumePending
+                          - Unschedulable
+                          - DiskFull
+                          - MemoryFull
+                          - CredentialsRefused
+                          - OutOfMemory
+                          - ShardLost
+                          - Unreachable
+                          - CrashLooping
+                          - ProbeFailing
+                          - MigrationFailed
+                          - JobFailed
+                          - RestoreRefused
+                          - RestoreFailed
+                          - BackupFailed
+                          - BackupExpired
+                          - ArchiveFailing
+                          - QueueMissing
+                          - DependencyMissing
+                          - BindingMissing
+                          - HandlerFailing
+                          - ReleaseHeld
+                          - StatisticsMissing
+                          - MetricsMissing
+                          - CertificateExpiring
+                          - NotEnforced
+                          - DependencyNotReady
+                          - Degraded
+                          - Forming
+                          - AwaitingPromotion
+                          - Draining
+                          - Migrating
+                          - Restoring
+                          - Starting
+                          - Progressing
+                          - Available
+                          type: string
+                        remedy:
+                          description: The same action as data, for programs.
+                          properties:
+                            commands:
+                              description: |-
+                                Lines for a shell whose current namespace is that of the object. Each solves the problem alone, and
+                                the sentence says how to choose and what is lost.
+                              items:
+                                type: string
+                              type: array
+                            field:
+                              description: Field that the problem concerns, for example `spec.postgres.storage`.
+                              type: string
+                            object:
+                              description: |-
+                                Kind and name of the object that has the field, for example `DatabaseTier/shop-db`. A component is
+                                changed through its AppPlatform.
+                              type: string
+                            type:
+                              description: |-
+                                `Wait` for at most `within`, `Change` the `field`, run a `Command`, or do something `Outside` of Orlop,
+                                such as reading a log or adding a node.
+                              enum:
+                              - Wait
+                              - Change
+                              - Command
+                              - Outside
+                              type: string
+                            value:
+                              description: >-
+                                Value in the spec that the problem concerns, for example the name of a missing
+                                Secret.
+                              type: string
+                            within:
+                              description: |-
+                                Time after which waiting is no longer enough. It counts from the last change of the condition
+                                `Reconciling`.
+                              maxLength: 32
+                              pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                              type: string
+                          required:
+                          - type
+                          type: object
+                      required:
+                      - component
+                      - detail
+                      - fix
+                      - object
+                      - reason
+                      type: object
+                    uid:
+                      description: >-
+                        UID of the claim, once it has had a volume. If that claim is missing, it counts
+                        as lost.
+                      type: string
+                    user:
+                      description: User to which the files belong, as the backup server has found it.
+                      format: int64
+                      type: integer
+                  required:
+                  - name
+                  type: object
+                type: array
             type: object
         required:
         - spec

@@ -3439,7 +3439,7 @@ spec:
                 description: |-
                   State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
                   `Released`, a service with `scale` adds `ScalingActive`, a database with `backup` adds
-                  `DataProtected`, and what writes NetworkPolicies adds `Isolated`.
+                  `DataProtected`, as does an application for its volumes, and what writes NetworkPolicies adds `Isolated`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API

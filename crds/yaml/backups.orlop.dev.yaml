@@ -24,6 +24,9 @@ spec:
     - jsonPath: .spec.database
       name: Database
       type: string
+    - jsonPath: .spec.volume
+      name: Volume
+      type: string
     - jsonPath: .status.endedAt
       name: Ended
       type: string
@@ -38,26 +41,36 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          One backup of a database. It stays when the database is deleted, and expires
-          like the other backups in its store.
+          One backup of a database or of a shared volume. It stays when that is deleted,
+          and expires like the other backups in its store.
         properties:
           spec:
-            description: The database to back up.
+            description: What to back up.
             properties:
               database:
-                description: >-
-                  Name of a DatabaseTier with `backup`. In an application it is
-                  `<application>-<component>`.
+                description: |-
+                  Name of a DatabaseTier with `backup`. In an application it is `<application>-<component>`.
+                  Exactly one of `database` and `volume` must be set.
                 maxLength: 52
                 minLength: 1
                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                 type: string
-            required:
-            - database
+              volume:
+                description: |-
+                  A shared volume with `backup`, as `<application>.<volume>`.
+                  Exactly one of `database` and `volume` must be set.
+                maxLength: 51
+                minLength: 3
+                pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?\.[a-z]([-a-z0-9]*[a-z0-9])?$
+                type: string
             type: object
             x-kubernetes-validations:
+            - message: exactly one of `database`, `volume` must be set
+              rule: has(self.database) != has(self.volume)
             - message: "`database` of an existing Backup cannot be changed; create another Backup"
               rule: "(has(self.database) ? self.database : '') == (has(oldSelf.database) ? oldSelf.database : '')"
+            - message: "`volume` of an existing Backup cannot be changed; create another Backup"
+              rule: "(has(self.volume) ? self.volume : '') == (has(oldSelf.volume) ? oldSelf.volume : '')"
           status:
             default:
               observedGeneration: -1
@@ -93,7 +106,7 @@ spec:
                   type: string
                 type: array
               bytes:
-                description: Size of the database in bytes.
+                description: Size of the data in bytes.
                 format: int64
                 type: integer
               cause:
@@ -220,7 +233,7 @@ spec:
                 description: |-
                   State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
                   `Released`, a service with `scale` adds `ScalingActive`, a database with `backup` adds
-                  `DataProtected`, and what writes NetworkPolicies adds `Isolated`.
+                  `DataProtected`, as does an application for its volumes, and what writes NetworkPolicies adds `Isolated`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API
@@ -377,14 +390,14 @@ spec:
                     - secretName
                     type: object
                   volume:
-                    description: >-
-                      The claim `<database>-pg-backup` or `<database>-mongo-backup`. It is lost with
-                      the cluster.
+                    description: |-
+                      The claim `<database>-pg-backup`, `<database>-mongo-backup` or
+                      `<application>-<volume>-files-backup`. It is lost with the cluster.
                     properties:
                       storage:
                         description: |-
                           Size of the volume. It can grow if the storage class allows it. Default: three times the
-                          `storage` of the database, for each shard.
+                          `storage` of the database for each shard, or the `size` of the shared volume.
                         maxLength: 20
                         minimum: 0.0
                         pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
@@ -395,7 +408,7 @@ spec:
                             quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                             quantity(string(self)).compareTo(quantity('64Ti')) <= 0
                       storageClassName:
-                        description: "Storage class of a new volume. Default: that of the database."
+                        description: "Storage class of a new volume. Default: that of the data."
                         maxLength: 253
                         minLength: 1
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$

@@ -100,7 +100,7 @@ spec:
                       query:
                         description: |-
                           SQL whose first value must not be false, 0 or null. A MongoDB needs a command as JSON that finds
-                          something, such as `{"count": "orders"}`, and has `ping` as its default. Default: `select true`.
+                          something, such as `{"count": "orders"}`, and has `ping` as its default. A shared volume takes none. Default: `select true`.
                         maxLength: 4096
                         minLength: 1
                         type: string
@@ -117,8 +117,8 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      Times of the backups in cron syntax and in UTC, for example `30 3 * * *`. Changes are archived
-                      every minute whatever the schedule, so more backups only make a restore faster. Default:
+                      Times of the backups in cron syntax and in UTC, for example `30 3 * * *`. A database also archives
+                      its changes every minute, so more backups only make its restore faster. Default:
                       @daily.
                     maxLength: 100
                     minLength: 6
@@ -176,14 +176,14 @@ spec:
                         - secretName
                         type: object
                       volume:
-                        description: >-
-                          The claim `<database>-pg-backup` or `<database>-mongo-backup`. It is lost with
-                          the cluster.
+                        description: |-
+                          The claim `<database>-pg-backup`, `<database>-mongo-backup` or
+                          `<application>-<volume>-files-backup`. It is lost with the cluster.
                         properties:
                           storage:
                             description: |-
                               Size of the volume. It can grow if the storage class allows it. Default: three times the
-                              `storage` of the database, for each shard.
+                              `storage` of the database for each shard, or the `size` of the shared volume.
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
@@ -194,7 +194,7 @@ spec:
                                 quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                                 quantity(string(self)).compareTo(quantity('64Ti')) <= 0
                           storageClassName:
-                            description: "Storage class of a new volume. Default: that of the database."
+                            description: "Storage class of a new volume. Default: that of the data."
                             maxLength: 253
                             minLength: 1
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -444,7 +444,7 @@ spec:
                   extensions:
                     description: |-
                       Extensions that are created in the database, for example `vector` or `pg_trgm`. A change
-                      restarts the nodes. An extension that leaves the list is not dropped. Default: none.
+                      restarts the nodes. Clients may drop, create and update these, and Orlop drops none. Default: none.
                     items:
                       maxLength: 63
                       minLength: 1
@@ -455,7 +455,7 @@ spec:
                   image:
                     description: |-
                       Container image that is compatible with the official one of the same major version. With
-                      `standbys`, `locale`, `parameters`, `extensions`, `pooler` or `backup`, it also needs the programs
+                      `standbys`, `locale`, `parameters`, `extensions`, `privileges`, `pooler` or `backup`, it also needs the programs
                       that Orlop's image has for them. Default: Orlop's image, in the version of the last restart.
                     maxLength: 512
                     minLength: 1
@@ -491,6 +491,19 @@ spec:
                         minimum: 1.0
                         type: integer
                     type: object
+                  privileges:
+                    description: |-
+                      What the user of the binding may do outside of its own database. A change restarts the nodes.
+                      Default: nothing.
+                    items:
+                      description: The attributes `CREATEDB` and `CREATEROLE` of a role.
+                      enum:
+                      - CreateDatabases
+                      - CreateRoles
+                      type: string
+                    maxItems: 2
+                    type: array
+                    x-kubernetes-list-type: set
                   resources:
                     description: |-
                       CPU and memory of the database. The sizes of its buffers follow from the memory limit.
@@ -849,7 +862,7 @@ spec:
                 description: |-
                   State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
                   `Released`, a service with `scale` adds `ScalingActive`, a database with `backup` adds
-                  `DataProtected`, and what writes NetworkPolicies adds `Isolated`.
+                  `DataProtected`, as does an application for its volumes, and what writes NetworkPolicies adds `Isolated`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API

@@ -147,14 +147,14 @@ spec:
                         - secretName
                         type: object
                       volume:
-                        description: >-
-                          The claim `<database>-pg-backup` or `<database>-mongo-backup`. It is lost with
-                          the cluster.
+                        description: |-
+                          The claim `<database>-pg-backup`, `<database>-mongo-backup` or
+                          `<application>-<volume>-files-backup`. It is lost with the cluster.
                         properties:
                           storage:
                             description: |-
                               Size of the volume. It can grow if the storage class allows it. Default: three times the
-                              `storage` of the database, for each shard.
+                              `storage` of the database for each shard, or the `size` of the shared volume.
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
@@ -165,7 +165,7 @@ spec:
                                 quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                                 quantity(string(self)).compareTo(quantity('64Ti')) <= 0
                           storageClassName:
-                            description: "Storage class of a new volume. Default: that of the database."
+                            description: "Storage class of a new volume. Default: that of the data."
                             maxLength: 253
                             minLength: 1
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -278,7 +278,7 @@ spec:
                   What runs already keeps running. Default: none.
                 properties:
                   backup:
-                    description: "Whether each database must have `backup`, which a MongoDB cannot have. Default: false."
+                    description: "Whether each database must have `backup`. Default: false."
                     type: boolean
                   minBrokerNodes:
                     description: "Lowest `nodes` of a broker. Default: none."
@@ -596,7 +596,7 @@ spec:
                 description: |-
                   State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
                   `Released`, a service with `scale` adds `ScalingActive`, a database with `backup` adds
-                  `DataProtected`, and what writes NetworkPolicies adds `Isolated`.
+                  `DataProtected`, as does an application for its volumes, and what writes NetworkPolicies adds `Isolated`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API

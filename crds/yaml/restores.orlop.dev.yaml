@@ -24,6 +24,9 @@ spec:
     - jsonPath: .spec.database
       name: Database
       type: string
+    - jsonPath: .spec.volume
+      name: Volume
+      type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
@@ -35,13 +38,13 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          Replaces the data of a database by an earlier state. It runs once for each
-          name, also if the object is created again.
+          Replaces the data of a database or of a shared volume by an earlier state. It
+          runs once for each name, also if the object is created again.
         properties:
           spec:
             description: >-
-              The database, the origin of its new data, and the state to reach. Only
-              `confirmed` can be changed.
+              The database or the volume, the origin of its new data, and the state to reach.
+              Only `confirmed` can be changed.
             properties:
               confirmed:
                 description: |-
@@ -52,12 +55,13 @@ spec:
                 description: |-
                   Name of the DatabaseTier whose data is replaced. It serves no clients meanwhile. A new
                   DatabaseTier waits for its Restore, and so starts with the restored data.
+                  Exactly one of `database` and `volume` must be set.
                 maxLength: 52
                 minLength: 1
                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                 type: string
               from:
-                description: "Origin of the data. Default: the backups of `database`."
+                description: "Origin of the data. Default: the backups of `database` or `volume`."
                 properties:
                   database:
                     description: |-
@@ -77,8 +81,8 @@ spec:
                     type: string
                   store:
                     description: |-
-                      Store with the backups, as that DatabaseTier declared it. It is only read. Default: the store
-                      of the Backup in `to.backup`, or else the present store of that DatabaseTier.
+                      Store with the backups, as that database or volume declared it. It is only read. Default: the store
+                      of the Backup in `to.backup`, or else its present store.
                     properties:
                       encryptionSecretName:
                         description: |-
@@ -127,14 +131,14 @@ spec:
                         - secretName
                         type: object
                       volume:
-                        description: >-
-                          The claim `<database>-pg-backup` or `<database>-mongo-backup`. It is lost with
-                          the cluster.
+                        description: |-
+                          The claim `<database>-pg-backup`, `<database>-mongo-backup` or
+                          `<application>-<volume>-files-backup`. It is lost with the cluster.
                         properties:
                           storage:
                             description: |-
                               Size of the volume. It can grow if the storage class allows it. Default: three times the
-                              `storage` of the database, for each shard.
+                              `storage` of the database for each shard, or the `size` of the shared volume.
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
@@ -145,7 +149,7 @@ spec:
                                 quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                                 quantity(string(self)).compareTo(quantity('64Ti')) <= 0
                           storageClassName:
-                            description: "Storage class of a new volume. Default: that of the database."
+                            description: "Storage class of a new volume. Default: that of the data."
                             maxLength: 253
                             minLength: 1
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -155,6 +159,14 @@ spec:
                     x-kubernetes-validations:
                     - message: "`volume` and `s3` must not both be set"
                       rule: "!(has(self.volume) && has(self.s3))"
+                  volume:
+                    description: |-
+                      The shared volume whose backups are read. With `store`, it does not have to exist. Default: the
+                      volume of the Backup in `to.backup`, or else `volume`.
+                    maxLength: 51
+                    minLength: 3
+                    pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?\.[a-z]([-a-z0-9]*[a-z0-9])?$
+                    type: string
                 type: object
               to:
                 description: "State to reach. Default: the newest one."
@@ -177,7 +189,8 @@ spec:
                   time:
                     description: |-
                       Time with its offset, for example `2026-03-01T14:30:00+01:00`. The result has all transactions
-                      that were committed until then. Exactly one of `time`, `backup` and `point` must be set.
+                      that were committed until then, or for a volume the files of the last backup until then.
+                      Exactly one of `time`, `backup` and `point` must be set.
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -185,17 +198,31 @@ spec:
                 x-kubernetes-validations:
                 - message: exactly one of `time`, `backup`, `point` must be set
                   rule: "[has(self.time), has(self.backup), has(self.point)].filter(x, x).size() == 1"
-            required:
-            - database
+              volume:
+                description: |-
+                  The shared volume whose files are replaced, as `<application>.<volume>`. Its programs keep
+                  running, and those of a new application wait for the Restore.
+                  Exactly one of `database` and `volume` must be set.
+                maxLength: 51
+                minLength: 3
+                pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?\.[a-z]([-a-z0-9]*[a-z0-9])?$
+                type: string
             type: object
             x-kubernetes-validations:
+            - message: exactly one of `database`, `volume` must be set
+              rule: has(self.database) != has(self.volume)
+            - message: "`volume` of an existing Restore cannot be changed; create another Restore"
+              rule: "(has(self.volume) ? self.volume : '') == (has(oldSelf.volume) ? oldSelf.volume : '')"
+            - message: "`from.database` and `to.point` must only be set with `database`, and `from.volume` only with `volume`"
+              rule: "has(self.volume) ? !(has(self.from) && has(self.from.database)) && !(has(self.to) && has(self.to.point)) : !(has(self.from) && has(self.from.volume))"
             - message: "`database`, `from` and `to` cannot be changed, because a Restore runs once; create another Restore"
               rule: >-
-                self.database == oldSelf.database && has(self.from) == has(oldSelf.from) &&
-                (!has(self.from) || self.from == oldSelf.from) && has(self.to) == has(oldSelf.to) &&
-                (!has(self.to) || self.to == oldSelf.to)
-            - message: "`to`, `from.database` and `from.store` must not be set with `from.oldData`"
-              rule: "!has(self.from) || !has(self.from.oldData) || !(has(self.to) || has(self.from.database) || has(self.from.store))"
+                (!has(self.database) || !has(oldSelf.database) || self.database ==
+                oldSelf.database) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from ==
+                oldSelf.from) && has(self.to) == has(oldSelf.to) && (!has(self.to) || self.to ==
+                oldSelf.to)
+            - message: "`to`, `from.database`, `from.volume` and `from.store` must not be set with `from.oldData`"
+              rule: "!has(self.from) || !has(self.from.oldData) || !(has(self.to) || has(self.from.database) || has(self.from.volume) || has(self.from.store))"
           status:
             default:
               observedGeneration: -1
@@ -354,7 +381,7 @@ spec:
                 description: |-
                   State of the object: `Ready`, `Reconciling` and `Stalled`. Kinds with revisions add
                   `Released`, a service with `scale` adds `ScalingActive`, a database with `backup` adds
-                  `DataProtected`, and what writes NetworkPolicies adds `Isolated`.
+                  `DataProtected`, as does an application for its volumes, and what writes NetworkPolicies adds `Isolated`.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API
@@ -404,6 +431,9 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              discarded:
+                description: "For a volume: whether it has no replaced files of this Restore any more."
+                type: boolean
               flows:
                 description: >-
                   Connections that the pods of this object need. NetworkPolicies are written from
@@ -435,7 +465,7 @@ spec:
                 type: integer
               phase:
                 description: |-
-                  Absent while the target is checked. `Accepted`: the database can reach it. The other
+                  Absent while the target is checked. `Accepted`: it can be reached. The other
                   phases are final.
                 enum:
                 - Accepted
@@ -564,14 +594,14 @@ spec:
                         - secretName
                         type: object
                       volume:
-                        description: >-
-                          The claim `<database>-pg-backup` or `<database>-mongo-backup`. It is lost with
-                          the cluster.
+                        description: |-
+                          The claim `<database>-pg-backup`, `<database>-mongo-backup` or
+                          `<application>-<volume>-files-backup`. It is lost with the cluster.
                         properties:
                           storage:
                             description: |-
                               Size of the volume. It can grow if the storage class allows it. Default: three times the
-                              `storage` of the database, for each shard.
+                              `storage` of the database for each shard, or the `size` of the shared volume.
                             maxLength: 20
                             minimum: 0.0
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|Ki|[MGTP]i?)?$
@@ -582,7 +612,7 @@ spec:
                                 quantity(string(self)).compareTo(quantity('256Mi')) >= 0 &&
                                 quantity(string(self)).compareTo(quantity('64Ti')) <= 0
                           storageClassName:
-                            description: "Storage class of a new volume. Default: that of the database."
+                            description: "Storage class of a new volume. Default: that of the data."
                             maxLength: 253
                             minLength: 1
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
@@ -600,6 +630,10 @@ spec:
               summary:
                 description: Number of ready parts and of all parts, for example `3/3`.
                 type: string
+              user:
+                description: "For a volume: the user to which the files belong, if the first Job ran as another one."
+                format: int64
+                type: integer
             type: object
         required:
         - spec

@@ -62,6 +62,8 @@ nameReference:
   - {group: orlop.dev, kind: AppPlatform, path: spec/services/routes/cdn/purge/secretName}
   - {group: orlop.dev, kind: AppPlatform, path: spec/services/sidecars/env/secretKeyRef/name}
   - {group: orlop.dev, kind: AppPlatform, path: spec/services/volumes/secret/name}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/volumes/backup/store/encryptionSecretName}
+  - {group: orlop.dev, kind: AppPlatform, path: spec/volumes/backup/store/s3/secretName}
   - {group: orlop.dev, kind: AppPlatform, path: spec/workers/env/secretKeyRef/name}
   - {group: orlop.dev, kind: AppPlatform, path: spec/workers/envFrom/secretRef/name}
   - {group: orlop.dev, kind: AppPlatform, path: spec/workers/imagePullSecrets/name}

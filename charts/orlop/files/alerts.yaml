@@ -288,7 +288,7 @@
   for: ${forSeconds}s
   labels: {severity: warning}
   annotations:
-    summary: The backups of a database do not work.
+    summary: The backups of a database or a volume do not work.
     description: >-
       A restore of {{ $labels.application }}/{{ $labels.component }} in namespace
       {{ $labels.namespace }} may fail. Its condition `DataProtected` names the cause.

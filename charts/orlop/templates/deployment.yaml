@@ -71,7 +71,7 @@ spec:
         - --api-server-cidr={{ . }}
         {{- end }}
         env:
-        {{- range $name := list "edge" "postgres" "mongodb" "mongodbBackup" "rabbitmq" "valkey" "worker" "api" "cache" "kafka" "kafkaRuntime" }}
+        {{- range $name := list "edge" "postgres" "mongodb" "mongodbBackup" "volumeBackup" "rabbitmq" "valkey" "worker" "api" "cache" "kafka" "kafkaRuntime" }}
         - name: ORLOP_{{ snakecase $name | upper }}_IMAGE
           value: {{ include "orlop.image" (dict "images" $.Values.images "name" $name) }}
         {{- end }}

@@ -1,9 +1,15 @@
 //! Volumes that belong to an application.
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{pod::Claim, rules};
+use crate::{
+    RootCause,
+    database_tier::{Backups, BackupsStatus},
+    pod::Claim,
+    rules,
+};
 
 /// Files that several programs share, such as uploads.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -15,4 +21,65 @@ pub struct SharedVolume {
 
     #[serde(flatten)]
     pub claim: Claim,
+
+    /// Backups, which a Restore needs. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup: Option<VolumeBackups>,
+}
+
+impl SharedVolume {
+    pub const BACKUP_SUFFIX: &str = "-files-backup";
+
+    /// Name of its claim, by which a Backup and a Restore refer to it. No name of an application or a component
+    /// has a dot, so no other claim of Orlop can have this name.
+    #[must_use]
+    pub fn claim_name(&self, application: &str) -> String {
+        format!("{application}.{}", self.name)
+    }
+
+    /// Component in the labels of the pods that make its backups.
+    #[must_use]
+    pub fn backup_component(&self) -> String {
+        self.name.clone() + Self::BACKUP_SUFFIX
+    }
+}
+
+/// Backups of the files, made by restic. What is written after one is safe with the next one.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct VolumeBackups {
+    /// Numeric user that reads and restores the files. Private files of several users need 0, which is root.
+    /// Default: 0 if a program of the volume has it, and otherwise the user to which the files belong.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0, max = 2_147_483_647))]
+    pub run_as_user: Option<i64>,
+
+    #[serde(flatten)]
+    pub common: Backups,
+}
+
+/// State of a shared volume.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct VolumeStatus {
+    /// Name in `volumes`.
+    pub name: String,
+    /// UID of the claim, once it has had a volume. If that claim is missing, it counts as lost.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uid: Option<String>,
+    /// Time at which an empty volume last replaced a lost one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lost_at: Option<Time>,
+    /// Content of the store. Absent without a backup.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup: Option<BackupsStatus>,
+    /// Why its backups do not work, with the fix as data.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub protection_cause: Option<RootCause>,
+    /// User to which the files belong, as the backup server has found it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<i64>,
+    /// Restores whose replaced files are on the volume. Only a volume with `backup` reports them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub old_data: Vec<String>,
 }

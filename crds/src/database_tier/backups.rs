@@ -10,8 +10,8 @@ use crate::{Duration, Quantity, pod::Resources, rules};
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Backups {
-    /// Times of the backups in cron syntax and in UTC, for example `30 3 * * *`. Changes are archived
-    /// every minute whatever the schedule, so more backups only make a restore faster. Default:
+    /// Times of the backups in cron syntax and in UTC, for example `30 3 * * *`. A database also archives
+    /// its changes every minute, so more backups only make its restore faster. Default:
     /// @daily.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 6, max = 100), regex(pattern = rules::SCHEDULE))]
@@ -58,7 +58,8 @@ impl Backups {
     "message": "`volume` and `s3` must not both be set"
 }]))]
 pub struct Store {
-    /// The claim `<database>-pg-backup` or `<database>-mongo-backup`. It is lost with the cluster.
+    /// The claim `<database>-pg-backup`, `<database>-mongo-backup` or
+    /// `<application>-<volume>-files-backup`. It is lost with the cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub volume: Option<VolumeStore>,
 
@@ -78,12 +79,12 @@ pub struct Store {
 #[serde(rename_all = "camelCase")]
 pub struct VolumeStore {
     /// Size of the volume. It can grow if the storage class allows it. Default: three times the
-    /// `storage` of the database, for each shard.
+    /// `storage` of the database for each shard, or the `size` of the shared volume.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-validations" = rules::quantity_between("256Mi", "64Ti")))]
     pub storage: Option<Quantity>,
 
-    /// Storage class of a new volume. Default: that of the database.
+    /// Storage class of a new volume. Default: that of the data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253), regex(pattern = rules::SUBDOMAIN))]
     pub storage_class_name: Option<String>,
@@ -131,7 +132,7 @@ pub struct RestoreDrill {
     pub schedule: String,
 
     /// SQL whose first value must not be false, 0 or null. A MongoDB needs a command as JSON that finds
-    /// something, such as `{"count": "orders"}`, and has `ping` as its default. Default: `select true`.
+    /// something, such as `{"count": "orders"}`, and has `ping` as its default. A shared volume takes none. Default: `select true`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 4096))]
     pub query: Option<String>,

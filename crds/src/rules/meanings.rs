@@ -12,6 +12,7 @@ pub fn pattern_meaning(pattern: &str) -> Option<&'static str> {
         rules::LABEL => {
             "lowercase letters, digits and dashes, starting with a letter and not ending with a dash"
         }
+        rules::SHARED_VOLUME => "an application and its volume, such as shop.files",
         rules::NAMESPACE => {
             "lowercase letters, digits and dashes, starting and ending with a letter or digit"
         }

@@ -108,6 +108,9 @@ pub(crate) enum Verb {
     /// Show, back up and restore databases, move their primaries, and connect to them
     #[command(subcommand, after_help = crate::db::HELP)]
     Db(crate::db::Verb),
+    /// Show, back up and restore the shared volumes of applications
+    #[command(subcommand, after_help = crate::volume::HELP)]
+    Volume(crate::volume::Verb),
     /// Generate a typed client of an API, or print its description, without a cluster
     #[command(subcommand)]
     Client(crate::client::Verb),

@@ -22,14 +22,13 @@ use kube::{
     Api, ResourceExt as _,
     api::{DeleteParams, PostParams},
 };
-use tokio::signal::unix::{SignalKind, signal};
 
 use crate::{
     Failure,
     args::{self, Connection},
     cluster::{Cluster, read_again},
     forward::{step, step_within},
-    output, release,
+    output, release, signals,
     terminal::printable,
 };
 
@@ -70,6 +69,16 @@ struct Console {
     timeout: Duration,
 }
 
+/// Context of an error after which the command may still run. A lost connection must not stop a script halfway.
+#[derive(Debug)]
+struct Disconnected;
+
+impl std::fmt::Display for Disconnected {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str("failed to follow the command")
+    }
+}
+
 pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<ExitCode, Failure> {
     let cluster = Cluster::connect(connection).await?;
     let revision = release::active_revision(&args.name, &cluster).await?;
@@ -85,12 +94,7 @@ pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<ExitCode
 
     let sessions = Cluster::connect_for_sessions(connection).await?;
     let pods = Api::<Pod>::namespaced(sessions.client(), cluster.namespace());
-    let listen = |kind| signal(kind).context("failed to wait for signals");
-    let mut signals = [
-        listen(SignalKind::interrupt())?,
-        listen(SignalKind::terminate())?,
-        listen(SignalKind::hangup())?,
-    ];
+    let interrupted = signals::interruption()?;
     let name = step("create a pod", pods.create(&PostParams::default(), &pod))
         .await?
         .name_any();
@@ -101,12 +105,13 @@ pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<ExitCode
         has_terminal,
         timeout: args.timeout,
     };
-    let interrupted =
-        futures::future::select_all(signals.iter_mut().map(|signal| Box::pin(signal.recv())));
-    let (result, may_go_on) = tokio::select! {
+    let result = tokio::select! {
         ended = Box::pin(console.attend()) => ended,
-        _ = interrupted => (Err(anyhow!("the command was interrupted")), false),
+        () = interrupted => Err(anyhow!("the command was interrupted")),
     };
+    let may_go_on = result
+        .as_ref()
+        .is_err_and(|error| error.is::<Disconnected>() && !output::is_closed(error));
     let name = &console.name;
     if may_go_on {
         eprintln!(
@@ -124,46 +129,34 @@ pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<ExitCode
 }
 
 impl Console {
-    /// Returns the result, and whether the command may still run. A lost connection must not stop a script halfway.
-    async fn attend(&self) -> (anyhow::Result<ExitCode>, bool) {
+    async fn attend(&self) -> anyhow::Result<ExitCode> {
         let has_started =
             |state: ContainerState, _: &PodStatus| state.waiting.is_none().then_some(());
-        if let Err(error) = self.wait_for("start", START_MAX, has_started).await {
-            return (Err(error), false);
-        }
-        let ended = async {
-            streams::connect(self).await?;
-            self.wait_for("end", END_MAX, |state, pod| {
-                state.terminated.map(|end| (self.was_late(&end, pod), end))
-            })
-            .await
+        self.wait_for("start", START_MAX, has_started).await?;
+        streams::connect(self).await.context(Disconnected)?;
+        let has_ended = |state: ContainerState, pod: &PodStatus| {
+            state.terminated.map(|end| (self.was_late(&end, pod), end))
         };
-        match ended.await {
-            Ok((true, _)) => (
-                Err(anyhow!(
-                    "the command was stopped after {} s: raise `--timeout`",
-                    self.timeout.as_secs()
-                )),
-                false,
-            ),
-            Ok((false, end)) => {
-                if let Some(reason) = end
-                    .reason
-                    .filter(|reason| !["Completed", "Error"].contains(&reason.as_str()))
-                {
-                    eprintln!(
-                        "{}",
-                        printable(&format!("{reason} {}", end.message.unwrap_or_default()))
-                    );
-                }
-                (
-                    Ok(u8::try_from(end.exit_code).map_or(ExitCode::FAILURE, ExitCode::from)),
-                    false,
-                )
-            }
-            Err(error) if output::is_closed(&error) => (Err(error), false),
-            Err(error) => (Err(error), true),
+        let (was_late, end) = self
+            .wait_for("end", END_MAX, has_ended)
+            .await
+            .context(Disconnected)?;
+        if was_late {
+            bail!(
+                "the command was stopped after {} s: raise `--timeout`",
+                self.timeout.as_secs()
+            );
         }
+        if let Some(reason) = end
+            .reason
+            .filter(|reason| !["Completed", "Error"].contains(&reason.as_str()))
+        {
+            eprintln!(
+                "{}",
+                printable(&format!("{reason} {}", end.message.unwrap_or_default()))
+            );
+        }
+        Ok(u8::try_from(end.exit_code).map_or(ExitCode::FAILURE, ExitCode::from))
     }
 
     /// Whether Kubernetes has stopped the command. Its exit code does not tell: many programs answer SIGTERM with 0.

@@ -1,25 +1,31 @@
-//! `orlop db`: shows databases, makes backups, restores them, moves the primary and connects clients.
+//! `orlop db`: shows databases, makes backups, restores them, imports dumps, moves the primary and connects clients.
 
-mod backup;
 mod connect;
+mod import;
 mod nodes;
-mod progress;
-mod restore;
+pub(crate) mod old_data;
 mod status;
 mod switchover;
-mod task;
+mod tunnel;
 
 use std::process::ExitCode;
 
 use orlop_crds::DatabaseTier;
 
-use crate::{Failure, args::Connection, cluster::Cluster, target::Target};
+pub(crate) use self::status::size;
+use crate::{
+    Failure,
+    args::Connection,
+    backups::{Sort, backup, restore},
+    cluster::Cluster,
+    target::Target,
+};
 
 pub(crate) const HELP: &str = "\
 NAME is a DatabaseTier, an application, a component or APPLICATION/COMPONENT. It can be omitted if
 the namespace has one database.";
 
-type Database = Target<DatabaseTier>;
+pub(crate) type Database = Target<DatabaseTier>;
 
 #[derive(clap::Subcommand)]
 pub(crate) enum Verb {
@@ -30,6 +36,9 @@ pub(crate) enum Verb {
     /// Replace the data by an earlier state, and wait for it
     #[command(after_help = restore::HELP)]
     Restore(restore::Args),
+    /// Load a dump of another PostgreSQL or MongoDB
+    #[command(after_help = import::HELP)]
+    Import(import::Args),
     /// Make a standby the primary, without a loss of writes
     Switchover(switchover::Args),
     /// Run psql, mongosh or another program with a connection to the database
@@ -47,19 +56,26 @@ struct Named {
 pub(crate) async fn run(verb: &Verb, connection: &Connection) -> Result<ExitCode, Failure> {
     let cluster = Cluster::connect(connection).await?;
     match verb {
-        Verb::Connect(args) => return connect::run(args, &cluster, connection).await,
+        Verb::Connect(args) => return Box::pin(connect::run(args, &cluster, connection)).await,
+        Verb::Import(args) => Box::pin(import::run(args, &cluster, connection)).await,
         Verb::Status(args) => status::run(args, &cluster).await,
-        Verb::Backup(args) => backup::run(args, &cluster).await,
-        Verb::Restore(args) => restore::run(args, &cluster).await,
+        Verb::Backup(args) => backup::run(args, Sort::Database, &cluster).await,
+        Verb::Restore(args) => restore::run(args, Sort::Database, &cluster).await,
         Verb::Switchover(args) => switchover::run(args, &cluster).await,
     }?;
     Ok(ExitCode::SUCCESS)
 }
 
 impl Named {
-    /// Finds a database that Orlop runs.
     async fn find(&self, cluster: &Cluster) -> Result<Database, Failure> {
-        let database = Database::find(self.database.as_deref(), cluster).await?;
+        Database::find_own(self.database.as_deref(), cluster).await
+    }
+}
+
+impl Database {
+    /// Finds a database that Orlop runs.
+    pub(crate) async fn find_own(name: Option<&str>, cluster: &Cluster) -> Result<Self, Failure> {
+        let database = Self::find(name, cluster).await?;
         if database.spec.external.is_none() {
             return Ok(database);
         }
@@ -68,11 +84,9 @@ impl Named {
             database.title()
         )))
     }
-}
 
-impl Database {
     /// A verb of `orlop db` for this database, as messages suggest it.
-    fn command(&self, verb: &str) -> String {
+    pub(crate) fn command(&self, verb: &str) -> String {
         let (name, namespace) = (self.name(), &self.report.namespace);
         format!("orlop db {verb} {name} -n {namespace}")
     }

@@ -7,12 +7,14 @@
 //! lists their runs. `db` shows, backs up and restores databases, and connects to them. `client` generates
 //! what the clients of an API need. `env` shows environments. `doctor` checks a cluster and the installation.
 //! `logs` shows what the pods print, and `run` starts a command beside them. `import` converts a Compose file.
+//! `volume` shows, backs up and restores shared volumes.
 //!
 //! Results go to standard output, everything else to standard error. Scripts can rely on the exit codes:
 //! see [`Failure`].
 
 mod apply;
 mod args;
+mod backups;
 mod cache;
 mod client;
 mod cluster;
@@ -38,9 +40,11 @@ mod queue;
 mod release;
 mod render;
 mod report;
+mod signals;
 mod status;
 mod target;
 mod terminal;
+mod volume;
 mod why;
 mod yaml;
 
@@ -96,6 +100,7 @@ fn run(args: Args, name: &str) -> Result<ExitCode, Failure> {
         Verb::Release(verb) => cluster::block_on(release::run(&verb, connection)),
         Verb::Job(verb) => cluster::block_on(job::run(&verb, connection)),
         Verb::Queue(verb) => cluster::block_on(queue::run(&verb, connection)),
+        Verb::Volume(verb) => cluster::block_on(volume::run(&verb, connection)),
         Verb::Cache(verb) => cluster::block_on(cache::run(&verb, connection)),
     }?;
     Ok(ExitCode::SUCCESS)

@@ -185,14 +185,14 @@ macro_rules! from_tier {
 }
 from_tier!(BrokerTier, CacheTier, DatabaseTier);
 
-/// Reads the status of tasks. Their summary is their database.
+/// Reads the status of tasks. Their summary is their database or volume.
 macro_rules! from_task {
     ($($kind:ident),*) => {$(
         impl From<&$kind> for Report {
             fn from(object: &$kind) -> Self {
                 let status = object.status.clone().unwrap_or_default();
                 Self {
-                    summary: object.spec.database.clone(),
+                    summary: object.spec.subject().to_owned(),
                     ..Self::new(stringify!($kind), &object.metadata, &status.conditions)
                 }
             }

@@ -4,8 +4,9 @@ use anyhow::{Context as _, anyhow};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::{Patch, PatchParams};
 use orlop_crds::{
-    Backup, BackupSpec, BackupStatus, CacheTier, CacheTierSpec, CacheTierStatus, DatabaseTier,
-    DatabaseTierSpec, DatabaseTierStatus, Restore, RestoreSpec, RestoreStatus,
+    AppPlatform, AppPlatformSpec, AppPlatformStatus, Backup, BackupSpec, BackupStatus, CacheTier,
+    CacheTierSpec, CacheTierStatus, DatabaseTier, DatabaseTierSpec, DatabaseTierStatus, Restore,
+    RestoreSpec, RestoreStatus,
 };
 use orlop_plan::labels;
 use serde_json::{Value, json};
@@ -62,6 +63,7 @@ macro_rules! target_kinds {
     )*};
 }
 target_kinds!(
+    AppPlatform(AppPlatformSpec, AppPlatformStatus): "applications",
     Backup(BackupSpec, BackupStatus): "backups",
     CacheTier(CacheTierSpec, CacheTierStatus): "caches",
     DatabaseTier(DatabaseTierSpec, DatabaseTierStatus): "databases",

@@ -119,6 +119,14 @@ pub struct ImageArgs {
     )]
     pub mongodb_backup: String,
 
+    /// Image of the agent that makes and restores the backups of shared volumes
+    #[arg(
+        long = "volume-backup-image",
+        env = "ORLOP_VOLUME_BACKUP_IMAGE",
+        default_value = ""
+    )]
+    pub volume_backup: String,
+
     /// Image of RabbitMQ
     #[arg(
         long = "rabbitmq-image",
@@ -163,6 +171,7 @@ impl From<ImageArgs> for Images {
             postgres,
             mongodb,
             mongodb_backup,
+            volume_backup,
             rabbitmq,
             valkey,
             worker,
@@ -176,6 +185,7 @@ impl From<ImageArgs> for Images {
             postgres,
             mongodb,
             mongodb_backup,
+            volume_backup,
             rabbitmq,
             valkey,
             worker,

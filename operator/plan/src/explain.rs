@@ -84,7 +84,10 @@ impl Facts<'_> {
         }
         let candidates = || {
             let objects = self.objects.iter().copied();
-            objects.filter(|it| it.kind().is_own() && it.kind() != Kind::AppPlatform)
+            objects.filter(|object| {
+                object.kind().is_own()
+                    && !matches!(object.kind(), Kind::AppPlatform | Kind::Restore)
+            })
         };
         let name = format!("{name}-{}", self.cause.component);
         let declared =

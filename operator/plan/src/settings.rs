@@ -16,6 +16,8 @@ pub struct Images {
     pub mongodb: String,
     /// The backup server of a MongoDB, and the Jobs that restore it.
     pub mongodb_backup: String,
+    /// The same for a shared volume.
+    pub volume_backup: String,
     pub rabbitmq: String,
     pub valkey: String,
     pub worker: String,
@@ -38,6 +40,7 @@ impl Images {
             postgres,
             mongodb,
             mongodb_backup,
+            volume_backup,
             rabbitmq,
             valkey,
             worker,
@@ -50,6 +53,7 @@ impl Images {
             edge,
             postgres,
             mongodb_backup,
+            volume_backup,
             rabbitmq,
             valkey,
             worker,
@@ -73,6 +77,7 @@ impl Images {
             postgres: image("postgres"),
             mongodb: Self::MONGODB.to_owned(),
             mongodb_backup: image("mongodb-backup"),
+            volume_backup: image("volume-backup"),
             rabbitmq: image("rabbitmq"),
             valkey: image("valkey"),
             worker: image("worker"),

@@ -1,4 +1,4 @@
-//! What the agents of PostgreSQL and MongoDB share. Each of them is a backup server, and runs the Jobs of
+//! What the agents of PostgreSQL, MongoDB and shared volumes have in common. Each of them is a backup server, and runs the Jobs of
 //! restores and drills.
 
 pub mod files;

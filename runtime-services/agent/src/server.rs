@@ -35,7 +35,7 @@ const ATTEMPTS: u32 = 3;
 /// Searches, waiting requests and failed requests that are remembered.
 const REMEMBERED_MAX: usize = 64;
 
-/// What differs between the backup servers of PostgreSQL and MongoDB.
+/// What differs between the backup servers of PostgreSQL, MongoDB and shared volumes.
 pub trait Engine: Sized + Send + Sync + 'static {
     /// Name of the program, for its metrics.
     const PROGRAM: &'static str;

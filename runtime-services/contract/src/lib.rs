@@ -14,6 +14,7 @@ pub mod postgres;
 pub mod queue;
 pub mod types;
 pub mod url;
+pub mod volume;
 pub mod worker;
 
 pub use duration::Duration;

@@ -209,7 +209,7 @@ fn one_value_names_the_registry_of_all_default_images() {
         .partition(|image| image.starts_with("registry.example:5000/team/orlop-"));
     // MongoDB's image is the official one, which nobody pushes to that registry with Orlop's.
     let expected = vec!["docker.io/library/mongo:8.0.26", "valkey/valkey:9"];
-    assert_eq!((own.len(), others), (10, expected));
+    assert_eq!((own.len(), others), (11, expected));
 }
 
 #[test]

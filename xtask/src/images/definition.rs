@@ -358,6 +358,7 @@ pub(super) mod tests {
                 "orlop-postgres",
                 "orlop-rabbitmq",
                 "orlop-valkey",
+                "orlop-volume-backup",
                 "orlop-worker",
                 "storefront-cart",
                 "storefront-recommendations",

@@ -7,7 +7,7 @@ use super::{Image, LOCAL_REGISTRY};
 
 /// The images that the operator uses, each with the words of a manifest that need it. The operator's own
 /// image is always needed.
-const OF_OPERATOR: [(&str, &[&str]); 11] = [
+const OF_OPERATOR: [(&str, &[&str]); 12] = [
     ("orlop-operator", &[]),
     ("orlop-edge", &["routes"]),
     ("orlop-postgres", &["postgres"]),
@@ -19,6 +19,7 @@ const OF_OPERATOR: [(&str, &[&str]); 11] = [
     ("orlop-kafka", &["kafka"]),
     ("orlop-kafka-runtime", &["kafka"]),
     ("orlop-mongodb-backup", &["mongodb"]),
+    ("orlop-volume-backup", &["volumes"]),
 ];
 /// The images for these words take long to build or need more tools, and most applications do not use them.
 const ONLY_WHEN_USED: [&str; 2] = ["kafka", "mongodb"];

@@ -23,7 +23,7 @@ const KUBERNETES: &[&str] = &[
 const KAFKA: &[&str] = &["rdkafka"];
 
 /// Crates of the workspace, each with those that it must not depend on, directly or indirectly.
-const BOUNDARIES: [(&str, &[&[&str]]); 14] = [
+const BOUNDARIES: [(&str, &[&[&str]]); 15] = [
     ("orlop-api", &[KUBERNETES, KAFKA]),
     ("orlop-cache", &[KUBERNETES]),
     ("orlop-cli", &[KAFKA]),
@@ -46,6 +46,7 @@ const BOUNDARIES: [(&str, &[&[&str]]); 14] = [
     ),
     ("orlop-postgres-agent", &[KUBERNETES]),
     ("orlop-telemetry", &[KUBERNETES]),
+    ("orlop-volume-agent", &[KUBERNETES]),
     ("orlop-worker", &[KUBERNETES, KAFKA]),
 ];
 

@@ -38,6 +38,7 @@ const LAYERS: [(&str, &[&[&str]]); 3] = [
                 "environment",
                 "service",
             ],
+            &["volume"],
             &["backup", "platform", "restore", "worker"],
         ],
     ),

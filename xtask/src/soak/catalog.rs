@@ -27,6 +27,8 @@ pub(super) enum Name {
     Delivery,
     /// MongoDB with faults, shards and restores
     Documents,
+    /// Dumps of PostgreSQL and MongoDB in each format
+    Dumps,
     /// Isolation during a release, a failover and a backup, and 200 namespaces
     Environments,
     /// Jobs with killed workers, broker restarts, alarms and an absent handler
@@ -79,6 +81,7 @@ impl Name {
             Self::Database => Kind::Tests(&DATABASE),
             Self::Delivery => Kind::Tests(&DELIVERY),
             Self::Documents => Kind::Tests(&DOCUMENTS),
+            Self::Dumps => Kind::Tests(&DUMPS),
             Self::Environments => Kind::Tests(&ENVIRONMENTS),
             Self::Jobs => Kind::Tests(&JOBS),
             Self::Laptop => Kind::Laptop,
@@ -148,7 +151,11 @@ const COMPLETE: Soak = Soak {
 };
 
 const DATABASE: Soak = Soak {
-    tests: &["alone::databases::", "stories::database_faults::"],
+    tests: &[
+        "alone::databases::",
+        "stories::database_faults::",
+        "stories::volume_backups::a_bucket_",
+    ],
     at_once: 4,
     prepare: |_, progress| {
         let (root, packages) = (workspace::root(), ["seaweedfs=4.18"]);
@@ -168,6 +175,23 @@ const DELIVERY: Soak = Soak {
 const DOCUMENTS: Soak = Soak {
     tests: &["alone::documents::"],
     ..DATABASE
+};
+
+const DUMPS: Soak = Soak {
+    tests: &["stories::dumps::"],
+    at_once: 3,
+    prepare: |_, progress| {
+        let (root, packages) = (
+            workspace::root(),
+            ["postgresql=17", "mongo-tools=100.13", "zstd"],
+        );
+        let folder = conda::install(&root, "dump-tools", &packages, progress, |_| Ok(()))?;
+        Ok(vec![(
+            "ORLOP_DUMP_TOOLS".to_owned(),
+            folder.join("bin").display().to_string(),
+        )])
+    },
+    ..LIVE
 };
 
 const ENVIRONMENTS: Soak = Soak {

@@ -6,13 +6,14 @@ use super::{Soak, catalog::LIVES, run};
 use crate::last_run::Rows;
 
 /// Each engine with its test.
-static ENGINES: [(&str, [&str; 1]); 6] = [
+static ENGINES: [(&str, [&str; 1]); 7] = [
     ("postgres", ["lives::seeded::postgres"]),
     ("mongodb", ["lives::seeded::mongodb"]),
     ("replicated", ["lives::seeded::replicated"]),
     ("sharded", ["lives::seeded::sharded"]),
     ("rabbitmq", ["lives::seeded::rabbitmq"]),
     ("kafka", ["lives::seeded::kafka"]),
+    ("files", ["lives::seeded::files"]),
 ];
 
 #[derive(clap::Args, Default, PartialEq, Eq)]

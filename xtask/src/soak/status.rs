@@ -78,13 +78,14 @@ fn subject(name: Name) -> &'static str {
              operator/*/src/protocols/mongodb* operator/*/src/protocols/agents* operator/plan/src/tier
              runtime-services/mongodb*"
         }
+        Name::Dumps => "operator/cli/src/db runtime-services/postgres",
         Name::Environments => "operator/plan/src/kinds/environment operator/plan/src/isolation",
         Name::Jobs => "runtime-services/api runtime-services/worker",
         Name::Laptop => "Dockerfile runtime-services/images xtask/src",
         Name::Lives => {
             "e2e/suites/src/lives e2e/suites/tests/lives operator/plan/src/kinds/broker operator/plan/src/kinds/cache
              operator/plan/src/kinds/database operator/plan/src/tier runtime-services/kafka
-             runtime-services/mongodb runtime-services/postgres"
+             runtime-services/mongodb runtime-services/postgres runtime-services/volume operator/plan/src/kinds/volume"
         }
         Name::Logs => "charts e2e/collector runtime-services/telemetry",
         Name::Manual => "docs/tutorial.md docs/guides operator/cli",

@@ -238,9 +238,19 @@ impl Database {
     pub async fn back_up(&self, name: &str) -> Result<()> {
         let backup = json!({
             "apiVersion": "orlop.dev/v1alpha1", "kind": "Backup", "metadata": {"name": name},
-            "spec": {"database": self.name},
+            "spec": {self.field(): self.name},
         });
         self.namespace.start(&backup).await.map(drop)
+    }
+
+    /// The field of a Backup or a Restore for this name. Both also work for a volume, whose name has a dot.
+    #[must_use]
+    pub fn field(&self) -> &'static str {
+        if self.name.contains('.') {
+            "volume"
+        } else {
+            "database"
+        }
     }
 
     /// Applies a Restore of this database. `spec` has its further fields.
@@ -248,7 +258,7 @@ impl Database {
     /// # Errors
     /// When the API server rejects it.
     pub async fn request_restore(&self, name: &str, mut spec: Value) -> Result<()> {
-        spec["database"] = json!(self.name);
+        spec[self.field()] = json!(self.name);
         let restore = json!({
             "apiVersion": "orlop.dev/v1alpha1", "kind": "Restore", "metadata": {"name": name}, "spec": spec,
         });

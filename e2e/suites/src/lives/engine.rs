@@ -78,6 +78,11 @@ impl Engine {
     }
 
     #[must_use]
+    pub fn is_volume(&self) -> bool {
+        self.list == "volumes"
+    }
+
+    #[must_use]
     pub fn is_cache(&self) -> bool {
         self.list == "caches"
     }
@@ -108,6 +113,19 @@ impl Engine {
     #[must_use]
     pub fn manifest(&self, component: &Value, pools: Option<&str>) -> Value {
         let mut spec = json!({&self.list: [component]});
+        if self.is_volume() {
+            spec["secrets"] = json!([{"name": "key"}]);
+            spec["services"] = json!([{
+                "name": "files", "image": "orlop.dev/fixture-jobs:1", "port": 3000, "replicas": 1, "runAsUser": 991,
+                "args": ["/app/witness.js"], "release": {"drain": "1s", "keepOld": "0s"},
+                "resources": {"requests": {"cpu": "100m"}},
+                "env": [{"name": "KEY", "secretKeyRef": {"name": "key", "key": "value"}}],
+                "volumes": [{
+                    "name": "files", "path": format!("/app.{}", component["name"].as_str().unwrap_or_default()),
+                    "shared": {"name": component["name"], "folder": "numbers"},
+                }],
+            }]);
+        }
         if let Some(suffix) = pools.filter(|_| !self.pools.is_empty()) {
             let queue = if self.section == "kafka" {
                 "topic"

@@ -9,6 +9,8 @@ leftOut:
   backup.store.s3: It needs a server beside the cluster. `soak database` and `soak documents` have one.
   mongodb.shards: It cannot be taken back, and triples the pods. `soak documents` changes it.
   mongodb.collections: They need shards.
+  accessModes: The storage of the local cluster has only one.
+  storageClassName: Kubernetes refuses a change of it in the claim of a shared volume.
 
 groups:
   pods:
@@ -72,6 +74,7 @@ engines:
         - {default_transaction_isolation: serializable, idle_session_timeout: 2s}
         wrong: [{work_mem: 64mb}, {huge_pages: "on"}, {wal_level: logic}]
       postgres.pooler.connections: {usual: [5], extreme: [1000]}
+      postgres.privileges: {usual: [[CreateDatabases, CreateRoles], null]}
       postgres.standbys: {usual: [0, 1, 2], extreme: [4]}
       postgres.version: {usual: ["17"]}
 
@@ -153,3 +156,17 @@ engines:
         - [{name: kept, partitions: 100, retention: 87600h}, {name: jobs, deadLetter: {keep: 1176h}}]
         wrong:
         - [{name: kept}, {name: jobs}, {name: pay.in}, {name: pay_in}]
+
+  # A shared volume. Its program signs each file with a generated secret.
+  files:
+    list: volumes
+    section: backup
+    component: {size: 256Mi, backup: {}}
+    copies: deletion
+    sections: {backup: {}}
+    groups: [backups]
+    fields:
+      backup.restoreDrill: {usual: [{schedule: "@weekly"}], wrong: [{schedule: "@weekly", query: select 1}]}
+      backup.runAsUser: {usual: [991, null]}
+      deletion: {usual: [Keep, Delete]}
+      size: {wrong: [1Mi]}

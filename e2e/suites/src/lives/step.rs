@@ -90,7 +90,8 @@ impl Sort {
     pub fn of(engine: &Engine) -> Vec<Self> {
         let applies = |sort: &Self| match sort {
             Self::Start => false,
-            Self::BackUp | Self::Restore | Self::Undo => engine.is_database(),
+            Self::BackUp | Self::Restore | Self::Undo => engine.is_database() || engine.is_volume(),
+            Self::KeepAway => !engine.is_volume(),
             Self::Requeue => !engine.pools.is_empty(),
             _ => true,
         };
@@ -134,6 +135,7 @@ impl Sort {
             Self::Rename => words(&["data"]),
             Self::Move => words(&["claims", "secrets"]),
             Self::LoseSecret if engine.is_database() => words(&["auth", "binding", "keys", ""]),
+            Self::LoseSecret if engine.is_volume() => words(&["key", "backup", ""]),
             Self::LoseSecret => words(&["auth", "binding", ""]),
             Self::LosePod | Self::LoseVolume | Self::KeepAway | Self::Restore => {
                 (0..12).map(|number: u8| number.to_string()).collect()

@@ -7,7 +7,7 @@ use std::{
 
 use anyhow::{Context as _, Result, ensure};
 use jiff::{SignedDuration, Timestamp};
-use orlop_crds::{CommonStatus as _, ConditionType, Reason, restore::RestorePhase};
+use orlop_crds::{CommonStatus as _, Reason, RootCause, restore::RestorePhase};
 use orlop_suites::{database::Database, eventually, lives::Ledger, ready_object};
 use serde_json::{Value, json};
 
@@ -80,14 +80,13 @@ impl Life {
 
     /// Without replaced data, it makes a Restore first.
     pub(crate) async fn undo(&mut self) -> Result<()> {
-        let (old_data, replaced) = (
-            self.database().status().await?.old_data,
-            &self.data.store.replaced,
-        );
-        if !old_data.iter().any(|data| {
+        let (status, replaced) = (self.backup_status().await?, &self.data.store.replaced);
+        let mut old_data = status["oldData"].as_array().into_iter().flatten();
+        // A volume lists only the names.
+        if !old_data.any(|data| {
             replaced
                 .as_ref()
-                .is_some_and(|(name, _)| *name == data.restore)
+                .is_some_and(|(name, _)| data.get("restore").unwrap_or(data) == name)
         }) {
             self.restore(0).await?;
             self.check().await?;
@@ -199,7 +198,8 @@ impl Life {
             let Err(error) = eventually(REACTION, "DataProtected is true", is_true).await else {
                 return Ok(true);
             };
-            if let Some(cause) = self.database().status().await?.protection_cause {
+            let cause = self.backup_status().await?["protectionCause"].take();
+            if let Some(cause) = serde_json::from_value::<Option<RootCause>>(cause)? {
                 // The command for a conflict is a Restore, whose effect on the ledger the life must know.
                 let is_conflict = cause.reason == Reason::DataConflict;
                 if is_conflict && self.data.store.has_old_data {
@@ -234,15 +234,17 @@ impl Life {
     }
 
     async fn protection(&self, has_reason: impl Fn(&str) -> bool) -> Result<()> {
-        let status = self.database().status().await?;
-        let condition = status
-            .condition(ConditionType::DataProtected)
+        let tier = self.tier().await?.unwrap_or_default();
+        let mut conditions = tier["status"]["conditions"]
+            .as_array()
+            .into_iter()
+            .flatten();
+        let condition = conditions
+            .find(|condition| condition["type"] == "DataProtected")
             .context("it is absent")?;
         ensure!(
-            has_reason(&condition.reason),
-            "{}: {}",
-            condition.reason,
-            condition.message
+            condition["reason"].as_str().is_some_and(has_reason),
+            "{condition}"
         );
         Ok(())
     }
@@ -251,6 +253,9 @@ impl Life {
     pub(crate) async fn try_restore(&mut self) -> Result<()> {
         if !self.manifest.has("backup") {
             return Ok(());
+        }
+        if self.engine.is_volume() {
+            return self.try_restore_of_files().await;
         }
         let (time, mut ledger, later) = {
             let (book, time) = (self.witness.book().await, Timestamp::now());
@@ -282,6 +287,40 @@ impl Life {
         self.namespace.kubectl(&delete).await.map(drop)
     }
 
+    /// A volume has no archive, so this makes a backup. It restores that in place, while no client writes.
+    async fn try_restore_of_files(&mut self) -> Result<()> {
+        let witness = self.witness.clone();
+        let mut book = witness.book().await;
+        let name = format!("trial-{}", book.next);
+        self.database().back_up(&name).await?;
+        let spec = json!({"to": {"backup": name}});
+        self.database()
+            .request_restore(&name, json!({"confirmed": true}))
+            .await?;
+        if self.has_succeeded(&name).await? {
+            let content = witness.read(&self.manifest.tier()).await?;
+            self.compare(&mut book.ledger, &content, "a restore of the newest backup")
+                .await;
+            self.data.store.newest = book.ledger.clone();
+            self.data.store.targets.push(Target {
+                spec,
+                ledger: book.ledger.clone(),
+                later: Some(book.next),
+            });
+        }
+        Ok(())
+    }
+
+    /// The part of the status with `oldData` and `protectionCause`.
+    async fn backup_status(&self) -> Result<Value> {
+        let mut status = self.tier().await?.unwrap_or_default()["status"].take();
+        Ok(if self.engine.is_volume() {
+            status["volumes"][0].take()
+        } else {
+            status
+        })
+    }
+
     fn database(&self) -> Database {
         Database::of(&self.namespace, &self.manifest.tier())
     }
@@ -289,7 +328,7 @@ impl Life {
     fn backup_named(&self, name: &str) -> Value {
         json!({
             "apiVersion": "orlop.dev/v1alpha1", "kind": "Backup", "metadata": {"name": name},
-            "spec": {"database": self.manifest.tier()},
+            "spec": {self.database().field(): self.manifest.tier()},
         })
     }
 }

@@ -44,6 +44,7 @@ impl Life {
             self.find(&format!("{error:#}")).await;
         }
         self.check_jobs().await?;
+        self.save_key().await?;
         self.try_restore().await?;
         let members = self.members().await?;
         self.data.copies = members
@@ -57,7 +58,10 @@ impl Life {
 
     async fn reports_lost_volumes(&self) -> Result<bool> {
         let tier = self.tier().await?.unwrap_or_default();
-        let lost_at = tier["status"]["volumes"]["lostAt"].as_str();
+        let lost_at = tier["status"]["volumes"]
+            .get(0)
+            .unwrap_or(&tier["status"]["volumes"])["lostAt"]
+            .as_str();
         // The times of Kubernetes have whole seconds.
         let since = self.checked_at - SignedDuration::from_secs(1);
         Ok(lost_at.map(str::parse::<Timestamp>).transpose()? > Some(since))

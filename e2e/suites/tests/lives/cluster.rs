@@ -20,13 +20,17 @@ impl Life {
     }
 
     fn selector(&self) -> String {
+        if self.engine.is_volume() {
+            return "app.kubernetes.io/part-of=app".to_owned();
+        }
         format!("orlop.dev/owner-name={}", self.manifest.tier())
     }
 
-    /// The DatabaseTier, the CacheTier or the BrokerTier.
+    /// The DatabaseTier, the CacheTier, the BrokerTier, or the application of a volume.
     pub(crate) async fn tier(&self) -> Result<Option<Value>> {
         let kind = match &*self.engine.list {
             "databases" => "DatabaseTier",
+            "volumes" => return self.object("AppPlatform", "app").await,
             "caches" => "CacheTier",
             _ => "BrokerTier",
         };

@@ -42,6 +42,8 @@ pub(crate) struct Life {
     pub(crate) renamed: Data,
     /// The runs of the jobs that had ended at the last check. They must not grow.
     pub(crate) finished: Runs,
+    /// The generated secret, as a careful user has saved it.
+    pub(crate) saved_key: Option<String>,
     /// The pod that is kept away.
     pub(crate) away: Option<String>,
     /// Whether no step has begun since the last check.
@@ -60,6 +62,8 @@ pub(crate) struct Data {
     pub(crate) copies: BTreeMap<String, String>,
     /// Whether an accident has destroyed the only copy, and no status has said so yet.
     pub(crate) is_loss_unreported: bool,
+    /// Whether a renamed volume is deleted with the application.
+    pub(crate) ends_with_application: bool,
     pub(crate) store: Store,
 }
 
@@ -85,6 +89,7 @@ impl Life {
             data: Data::default(),
             renamed: Data::default(),
             finished: Runs::new(),
+            saved_key: None,
             away: None,
             is_checked: false,
             checked_at: Timestamp::now(),
@@ -167,6 +172,7 @@ impl Life {
             Sort::Move => self.move_to_new_cluster(argument != "claims").await,
             Sort::LosePod => self.lose_pod(number()?).await,
             Sort::LoseAllPods => self.lose_all_pods().await,
+            Sort::LoseVolume if self.engine.is_volume() => self.lose_files().await,
             Sort::LoseVolume => self.lose_volume(number()?).await,
             Sort::LoseSecret => self.lose_secrets(argument).await,
             Sort::LoseConfigMaps => self.delete_own("configmaps").await,

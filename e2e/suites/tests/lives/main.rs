@@ -4,6 +4,7 @@
 mod backups;
 mod checks;
 mod cluster;
+mod files;
 mod life;
 mod losses;
 mod manifests;

@@ -21,10 +21,11 @@ pub(crate) struct Manifest {
 }
 
 impl Manifest {
-    /// Name of the data service's own object.
+    /// Name of the data service's own object, or of the claim of a shared volume.
     pub(crate) fn tier(&self) -> String {
+        let separator = if self.has("size") { '.' } else { '-' };
         format!(
-            "app-{}",
+            "app{separator}{}",
             self.component["name"].as_str().unwrap_or_default()
         )
     }
@@ -33,7 +34,7 @@ impl Manifest {
         !get(&self.component, path).is_null()
     }
 
-    fn deletes_data(&self) -> bool {
+    pub(crate) fn deletes_data(&self) -> bool {
         self.component["deletion"] == "Delete"
     }
 
@@ -141,6 +142,7 @@ impl Life {
         let began = Timestamp::now();
         self.let_member_return().await?;
         self.namespace.kubectl("delete appplatform app").await?;
+        self.end_renamed_volume().await;
         self.data_service_ends(began).await
     }
 
@@ -157,7 +159,7 @@ impl Life {
         self.data.is_loss_unreported = false;
         if self.manifest.deletes_data() {
             // An orderly deletion has the time to archive each write.
-            if self.is_checked && self.manifest.has("backup") {
+            if self.is_checked && self.manifest.has("backup") && self.engine.is_database() {
                 self.data.store.newest = self.witness.book().await.ledger.before(began);
             }
             self.data.copies.clear();
@@ -185,7 +187,9 @@ impl Life {
             println!("  the plan warns of a pool, so jobs may run again");
             self.finished.clear();
         }
-        if next.tier() != self.manifest.tier() {
+        if next.tier() != self.manifest.tier() && self.engine.is_volume() {
+            self.rename_volume(&next, &plan).await;
+        } else if next.tier() != self.manifest.tier() {
             let list = if self.manifest.deletes_data() {
                 "destroyed"
             } else {

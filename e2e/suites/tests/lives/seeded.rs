@@ -27,7 +27,9 @@ macro_rules! lives {
     )*};
 }
 
-lives!(kafka, mongodb, postgres, rabbitmq, replicated, sharded);
+lives!(
+    files, kafka, mongodb, postgres, rabbitmq, replicated, sharded
+);
 
 async fn live_as_asked(name: &str) -> Result<()> {
     if let Some(steps) = env::var_os(STEPS) {

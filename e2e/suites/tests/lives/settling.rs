@@ -118,6 +118,9 @@ impl Life {
 
     /// Returns whether the remedy is one that a program can execute.
     pub(crate) async fn execute(&mut self, cause: &RootCause) -> Result<bool> {
+        if cause.object == "Secret/app.key" {
+            return self.restore_key().await.map(|()| true);
+        }
         let remedy = cause.remedy.as_ref().context("the cause has no remedy")?;
         match (remedy.kind, remedy.commands.first(), &remedy.field) {
             (RemedyType::Command, Some(command), _) => self.run(command).await.map(|()| true),

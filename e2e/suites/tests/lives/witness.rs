@@ -45,7 +45,7 @@ pub(crate) struct Book {
     tier: String,
     pub(crate) ledger: Ledger,
     /// The ledger under the other name of the data service.
-    renamed: Ledger,
+    pub(crate) renamed: Ledger,
     /// The number of the next write.
     pub(crate) next: u64,
     /// During a restore, nobody knows which data a write would reach.
@@ -113,7 +113,7 @@ impl Witness {
     async fn write_to(&self, book: &mut Book, fails: bool) -> Result<Range<u64>> {
         let numbers = book.next..book.next + BATCH;
         book.next = numbers.end;
-        let binding = self.secret(&format!("{}-binding", book.tier)).await?;
+        let binding = self.binding(&book.tier).await?;
         let body = json!({"binding": binding, "numbers": numbers.clone().collect::<Vec<_>>(), "fails": fails});
         self.ask::<()>("/write", &body).await?;
         book.ledger.acknowledge(numbers.clone(), Timestamp::now());
@@ -123,7 +123,10 @@ impl Witness {
     /// Reads all numbers of a data service, as soon as that works.
     pub(crate) async fn read(&self, tier: &str) -> Result<Content> {
         eventually(WAIT_MAX, "a new client reads", async || {
-            let binding = self.secret(&format!("{tier}-binding")).await?;
+            let binding = self.binding(tier).await?;
+            if binding.contains_key("volume") {
+                return self.ask("/read", &json!({"binding": binding})).await;
+            }
             // Only the administrator of a RabbitMQ can count the copies of a queue.
             let password = self
                 .secret(&format!("{tier}-auth"))
@@ -142,7 +145,17 @@ impl Witness {
             .await
     }
 
-    async fn secret(&self, name: &str) -> Result<BTreeMap<String, String>> {
+    /// Only the name of a shared volume has a dot. It has no Secret with a binding.
+    async fn binding(&self, tier: &str) -> Result<BTreeMap<String, String>> {
+        if tier.contains('.') {
+            return Ok(serde_json::from_value(
+                json!({"type": "files", "volume": tier}),
+            )?);
+        }
+        self.secret(&format!("{tier}-binding")).await
+    }
+
+    pub(crate) async fn secret(&self, name: &str) -> Result<BTreeMap<String, String>> {
         let secret = self.namespace.api::<Secret>().get_opt(name).await?;
         let entries = secret
             .with_context(|| format!("{name} does not exist"))?
@@ -154,7 +167,11 @@ impl Witness {
     }
 
     async fn ask<T: DeserializeOwned>(&self, path: &str, body: &Value) -> Result<T> {
-        let response = send(self.address, Request::post(path).body(body.to_string())?).await?;
+        let mut address = self.address;
+        if body["binding"]["type"] == "files" {
+            address.set_ip(self.namespace.service_ip("app-files").await?);
+        }
+        let response = send(address, Request::post(path).body(body.to_string())?).await?;
         ensure!(response.status.is_success(), "{}", response.body);
         Ok(serde_json::from_str(&response.body)?)
     }

@@ -34,6 +34,7 @@ pages! {
     the_guide_cdn_works: "guides/cdn",
     the_guide_databases_works: "guides/databases",
     the_guide_edge_works: "guides/edge",
+    the_guide_files_works: "guides/files",
     the_guide_frontends_works: "guides/frontends",
     the_guide_graphql_works: "guides/graphql",
     the_guide_jobs_works: "guides/jobs",

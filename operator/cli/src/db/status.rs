@@ -19,7 +19,7 @@ use tokio::task::JoinSet;
 use super::{
     Database, Named,
     nodes::{self, Node},
-    restore,
+    old_data,
 };
 use crate::{
     Failure,
@@ -211,19 +211,19 @@ fn facts(database: &Database, summary: &Summary<'_>) -> Vec<(&'static str, Strin
         let name = &data.restore;
         let state = if data.is_set_aside() {
             format!("{name} was on a node, and the primary may lack a part of it")
-        } else if restore::removed_claim(database, data).is_some() {
+        } else if old_data::removed_claim(database, data).is_some() {
             format!("from before Restore/{name} is on the volume of a removed standby")
         } else {
             format!("from before Restore/{name} waits for confirmation")
         };
         facts.push(("old data", state));
-        facts.extend(restore::choices(database, data).map(|choice| ("", choice)));
+        facts.extend(old_data::choices(database, data).map(|choice| ("", choice)));
     }
     facts
 }
 
 /// Formats bytes in the units of Kubernetes, rounded down: `512B`, `1.5Gi`.
-pub(super) fn size(bytes: u64) -> String {
+pub(crate) fn size(bytes: u64) -> String {
     let units = [("Ti", 40), ("Gi", 30), ("Mi", 20), ("Ki", 10)];
     let Some((unit, bits)) = units.into_iter().find(|(_, bits)| bytes >> bits > 0) else {
         return format!("{bytes}B");
@@ -300,7 +300,7 @@ old data     from before Restore/older is on the volume of a removed standby
 
         let mut led_by_it = database;
         led_by_it.status.primary = serde_json::from_value(json!({"pod": "shop-db-pg3-0"})).unwrap();
-        let [_, deletion] = restore::choices(&led_by_it, &led_by_it.status.old_data[1]);
+        let [_, deletion] = old_data::choices(&led_by_it, &led_by_it.status.old_data[1]);
         assert!(
             deletion.ends_with("is ready without shop-db-pg3-0"),
             "{deletion}"

@@ -16,15 +16,11 @@ use super::{
     document::{Change, Check, Component, Data, Gate, ObjectWrites, Operation, Release, Replicas},
     environment, fields,
     forecast::{self, Forecasts, Progress},
-    namespace::{self, Namespace, label},
+    namespace::{self, BACKUP_SERVER, EDGE, JOB, Namespace, label},
     read::UNREAD,
     renames,
 };
 use crate::manifest::LAST_APPLIED;
-
-/// Kinds of the components that have no object of Orlop.
-const EDGE: &str = "Edge";
-const JOB: &str = "Job";
 
 /// Root causes that follow from the specs. All others depend on pods, which a forecast invents.
 const CERTAIN: [Reason; 4] = [
@@ -111,7 +107,7 @@ impl Id {
         };
         Some(Self {
             name: format!("{}-{component}", owner.name),
-            kind: if component == "edge" { EDGE } else { JOB },
+            kind: namespace::kind_of(component),
             owner,
         })
     }
@@ -134,7 +130,7 @@ impl<'a> State<'a> {
 
     /// Claims and credentials can outlive a component.
     fn exists(&self, id: &Id) -> bool {
-        if matches!(id.kind, EDGE | JOB) {
+        if matches!(id.kind, BACKUP_SERVER | EDGE | JOB) {
             let mut names = self.0.keys();
             names.any(|it| it.kind != Kind::PersistentVolumeClaim)
         } else {

@@ -120,7 +120,7 @@ fn annotations<'a>(
 /// of the database are the same afterwards.
 pub(super) fn ended_restores(database: &str, namespace: &Namespace) -> Vec<Restore> {
     let restores = namespace.objects.values().filter_map(|it| match it {
-        Object::Restore(restore) if restore.spec.database == database => Some(&**restore),
+        Object::Restore(restore) if restore.spec.subject() == database => Some(&**restore),
         _ => None,
     });
     let phase = |restore: &Restore| restore.status.as_ref()?.phase;
@@ -228,8 +228,8 @@ fn of_mongodb(old: &MongoDb, new: &MongoDb, restarts: bool) -> Vec<String> {
 }
 
 fn of_new_restore(restore: &Restore, observed: &Namespace) -> String {
-    let database = ObjectName::new(Kind::DatabaseTier, &restore.spec.database);
-    if !observed.objects.contains_key(&database) {
+    let database = ObjectName::new(Kind::DatabaseTier, restore.spec.subject());
+    if restore.spec.volume.is_none() && !observed.objects.contains_key(&database) {
         return format!("{database} starts with the restored data, and serves no clients before");
     }
     let old_data = if restore.spec.confirmed {
@@ -237,6 +237,12 @@ fn of_new_restore(restore: &Restore, observed: &Namespace) -> String {
     } else {
         "is kept until `confirmed` is true"
     };
+    if let Some(volume) = &restore.spec.volume {
+        return format!(
+            "the files of the volume {volume} are replaced, unless a Restore of this name has run before; its \
+             programs keep running; the replaced data {old_data}"
+        );
+    }
     format!(
         "the data of {database} is replaced, unless a Restore of this name has run before; the \
          database serves no clients meanwhile; the replaced data {old_data}"

@@ -62,7 +62,7 @@ pub(super) struct Input {
 #[serde(rename_all = "camelCase")]
 pub(super) struct Component {
     pub(super) namespace: String,
-    /// A kind of Orlop, `Edge` or `Job`.
+    /// A kind of Orlop, `Edge`, `Job` or `BackupServer`.
     pub(super) kind: &'static str,
     pub(super) name: String,
     pub(super) change: Change,

@@ -165,6 +165,21 @@ pub(super) fn replicas(object: &Object) -> Option<i32> {
     }
 }
 
+pub(super) const BACKUP_SERVER: &str = "BackupServer";
+pub(super) const EDGE: &str = "Edge";
+pub(super) const JOB: &str = "Job";
+
+/// Kind of a component that has no object of Orlop.
+pub(super) fn kind_of(component: &str) -> &'static str {
+    match component {
+        "edge" => EDGE,
+        _ if component.ends_with(orlop_crds::app_platform::SharedVolume::BACKUP_SUFFIX) => {
+            BACKUP_SERVER
+        }
+        _ => JOB,
+    }
+}
+
 pub(super) fn label<'a>(object: &'a Object, name: &str) -> Option<&'a str> {
     let labels = object.metadata().labels.as_ref()?;
     labels.get(name).map(String::as_str)

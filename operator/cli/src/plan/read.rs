@@ -121,6 +121,7 @@ pub(super) fn settings(operators: &[Deployment], namespace: &str) -> Option<Sett
             postgres: image("POSTGRES"),
             mongodb: image("MONGODB"),
             mongodb_backup: image("MONGODB_BACKUP"),
+            volume_backup: image("VOLUME_BACKUP"),
             rabbitmq: image("RABBITMQ"),
             valkey: image("VALKEY"),
             worker: image("WORKER"),

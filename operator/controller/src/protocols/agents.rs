@@ -38,13 +38,19 @@ impl Poll for AgentsSource {
         let answer = search.map(|(host, (search, password))| {
             poll(host, SEARCH_PATH, Some((json!(search), password)))
         });
-        let (nodes, store, answer) = tokio::join!(
+        let volumes = self
+            .volumes
+            .iter()
+            .map(|host| async move { Some((host.clone(), poll(host, STATUS_PATH, None).await?)) });
+        let (volumes, nodes, store, answer) = tokio::join!(
+            join_all(volumes),
             join_all(nodes),
             OptionFuture::from(store),
             OptionFuture::from(answer)
         );
         Ok(AgentsReading {
             nodes: nodes.into_iter().flatten().collect(),
+            volumes: volumes.into_iter().flatten().collect(),
             store: store.flatten(),
             answer: answer.flatten(),
         })

@@ -28,7 +28,7 @@ pub struct Report<S> {
     pub deadline: SignedDuration,
 }
 
-const DEADLINE: SignedDuration =
+pub(crate) const DEADLINE: SignedDuration =
     SignedDuration::from_millis(Remedy::USUAL_WAIT.as_millis().cast_signed());
 
 impl<S> Report<S> {
@@ -277,8 +277,10 @@ fn completed<K: Reconcile>(
         .remedy
         .as_mut()
         .filter(|remedy| remedy.object.is_none());
-    if let Some(within) = own.and_then(|remedy| remedy.within.as_mut()) {
-        // A release may declare a longer time than usual.
+    if let Some(within) = own.and_then(|remedy| remedy.within.as_mut())
+        && deadline != SignedDuration::MAX
+    {
+        // A release may declare a longer time than usual. An object that never stalls by itself names the usual one.
         *within = Duration::from_secs(deadline.as_secs().unsigned_abs()).max(*within);
     }
     let field = |setting: &str| object.field(setting, original);

@@ -1,4 +1,4 @@
-//! Backup: asks the backup server of a database for one backup, and records where it is.
+//! Backup: asks the backup server of a database or of a shared volume for one backup, and records where it is.
 //!
 //! The request has the UID of the object, and the backup keeps it in the store. So a repeated
 //! request makes no second backup.
@@ -7,8 +7,8 @@ use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use orlop_contract::backup::{BACKUP_PATH, StoreStatus};
 use orlop_crds::{
-    Backup, BackupStatus, CommonStatus as _, ConditionType, DatabaseTier, DeletionPolicy, Fix,
-    Reason, RootCause, database_tier::Store,
+    Backup, BackupSpec, BackupStatus, DeletionPolicy, Fix, Reason, RootCause,
+    database_tier::{BackupsStatus, Store},
 };
 
 use crate::{
@@ -16,6 +16,7 @@ use crate::{
     Reconcile, Report, Settings, Sources, Writes, diagnosis,
     engine::soon,
     kinds::database::{agent::Agent, backup::server::is_same_store, keys::Keys},
+    kinds::volume::{self, ValidatedVolume},
     tier::Tier,
 };
 
@@ -23,9 +24,18 @@ use crate::{
 #[derive(Clone, Debug)]
 pub struct ValidatedBackup {
     identity: Tier,
-    database: String,
-    cluster_domain: String,
+    spec: BackupSpec,
+    settings: Settings,
     is_complete: bool,
+}
+
+/// The database or the volume, as far as a Backup needs to know it.
+struct Subject {
+    agent: Agent,
+    store: Store,
+    backups: Option<BackupsStatus>,
+    /// Why its backups do not work.
+    cause: Option<RootCause>,
 }
 
 impl Reconcile for Backup {
@@ -37,15 +47,15 @@ impl Reconcile for Backup {
     fn validate(&self, settings: &Settings) -> Result<ValidatedBackup, Invalid> {
         let identity = Tier::new("Backup", &self.metadata, DeletionPolicy::Delete)?;
         Ok(ValidatedBackup {
-            cluster_domain: settings.cluster_domain.clone(),
+            settings: settings.clone(),
             identity,
-            database: self.spec.database.clone(),
+            spec: self.spec.clone(),
             is_complete: self.status.as_ref().is_some_and(|it| it.label.is_some()),
         })
     }
 
     fn references(backup: &ValidatedBackup) -> Vec<ObjectName> {
-        vec![ObjectName::new(Kind::DatabaseTier, &backup.database)]
+        vec![volume::declarer(backup.spec.subject())]
     }
 
     fn unwatched(backup: &ValidatedBackup, observed: &Observed) -> Vec<ObjectName> {
@@ -76,8 +86,8 @@ impl Reconcile for Backup {
             let readiness = backup.of_complete(&status, observed);
             return Report::new(status, readiness, Writes::default());
         }
-        let cause = match backup.database(observed) {
-            Ok((database, _)) => backup.waiting(database, store),
+        let cause = match backup.subject(observed) {
+            Ok(subject) => backup.waiting(subject, store),
             Err(cause) => cause,
         };
         let is_due = store.is_some_and(|it| !it.requested.contains(&backup.identity.uid));
@@ -105,30 +115,55 @@ impl Reconcile for Backup {
 }
 
 impl ValidatedBackup {
-    /// The database and its store.
-    fn database<'a>(&self, observed: &'a Observed) -> Result<(&'a DatabaseTier, Store), RootCause> {
-        let name = &self.database;
+    fn subject(&self, observed: &Observed) -> Result<Subject, RootCause> {
+        let name = self.spec.subject();
         let missing = |detail: String| self.identity.cause(Reason::DependencyMissing, detail);
-        let database = observed.database(name);
-        let database =
-            database.ok_or_else(|| missing(format!("the database '{name}' does not exist")))?;
-        let backup = database.spec.backup.as_ref().ok_or_else(|| {
-            missing(format!("the database '{name}' has no store for backups")).with_fix(
-                Fix::change("spec.backup", "add `backup: {}` to the database")
-                    .in_object(&ObjectName::new(Kind::DatabaseTier, name)),
-            )
-        })?;
-        Ok((database, backup.store.clone().unwrap_or_default()))
+        let no_store = |noun: &str, field: &str| {
+            let fix = Fix::change(field, format!("add `backup: {{}}` to the {noun}"))
+                .in_object(&volume::declarer(name));
+            missing(format!("the {noun} '{name}' has no store for backups")).with_fix(fix)
+        };
+        if self.spec.volume.is_some() {
+            let ValidatedVolume {
+                backup, recorded, ..
+            } = ValidatedVolume::find(name, &self.settings, observed).map_err(missing)?;
+            let backup = backup.ok_or_else(|| {
+                no_store("volume", &format!("spec.volumes[{}].backup", recorded.name))
+            })?;
+            return Ok(Subject {
+                agent: Agent::Volume,
+                store: backup.store,
+                backups: recorded.backup,
+                cause: recorded.protection_cause,
+            });
+        }
+        let database = observed
+            .database(name)
+            .ok_or_else(|| missing(format!("the database '{name}' does not exist")))?;
+        let declared = Agent::of(&database.spec).zip(database.spec.backup.clone());
+        let (agent, backup) = declared.ok_or_else(|| no_store("database", "spec.backup"))?;
+        let status = database.status.clone().unwrap_or_default();
+        Ok(Subject {
+            agent,
+            store: backup.store.unwrap_or_default(),
+            backups: status.backup,
+            cause: status.protection_cause,
+        })
     }
 
-    /// Host of the database's backup server, and name of its Secret. `None` if there is nothing to ask it.
+    /// Host of the backup server, and name of its Secret. `None` if there is nothing to ask it.
     fn server(&self, observed: &Observed) -> Option<(String, String)> {
-        let (database, _) = self.database(observed).ok().filter(|_| !self.is_complete)?;
-        let agent = Agent::of(&database.spec)?;
-        let host = self
-            .identity
-            .host(&agent.server(&self.database), &self.cluster_domain);
-        Some((host, agent.keys(&self.database)))
+        let agent = self
+            .subject(observed)
+            .ok()
+            .filter(|_| !self.is_complete)?
+            .agent;
+        let name = self.spec.subject();
+        Some((
+            self.identity
+                .host(&agent.server(name), &self.settings.cluster_domain),
+            agent.keys(name),
+        ))
     }
 
     /// The status, once the store has the backup.
@@ -139,37 +174,34 @@ impl ValidatedBackup {
             label: Some(made.label.clone()),
             ended_at: Some(Time(made.ended_at)),
             bytes: made.bytes.try_into().ok(),
-            store: Some(self.database(observed).ok()?.1),
+            store: Some(self.subject(observed).ok()?.store),
             ..BackupStatus::default()
         })
     }
 
     fn of_complete(&self, status: &BackupStatus, observed: &Observed) -> Readiness {
         let oldest = || {
-            let (database, store) = self.database(observed).ok()?;
-            let present = database.status.as_ref()?.backup.as_ref()?;
-            is_same_store(&store, status.store.as_ref()?).then_some(&present.reachable_from)
+            let Subject { store, backups, .. } = self.subject(observed).ok()?;
+            is_same_store(&store, status.store.as_ref()?).then_some(backups?.reachable_from)
         };
-        if oldest() > status.ended_at.as_ref() {
+        if oldest() > status.ended_at {
             let detail = "the store no longer has the backup: it is older than `backup.keep`, or the store was lost";
             return self.identity.cause(Reason::BackupExpired, detail).into();
         }
         Readiness::available("the backup is complete")
     }
 
-    fn waiting(&self, database: &DatabaseTier, store: Option<&StoreStatus>) -> RootCause {
+    fn waiting(&self, subject: Subject, store: Option<&StoreStatus>) -> RootCause {
         let mut failed = store.iter().flat_map(|store| &store.failed);
         if let Some((_, cause)) = failed.rfind(|(id, _)| *id == self.identity.uid) {
             let detail = format!("an attempt has failed: {}", diagnosis::quoted(cause));
             return self.identity.cause(Reason::BackupFailed, detail);
         }
-        let status = database.status.as_ref();
-        let protected = status.and_then(|it| it.condition(ConditionType::DataProtected));
         let is_usable = store.is_some_and(|store| store.problem.is_none());
-        match protected.filter(|it| it.status == "False" && !is_usable) {
-            Some(it) => self
+        match subject.cause.filter(|_| !is_usable) {
+            Some(cause) => self
                 .identity
-                .cause(Reason::DependencyNotReady, it.message.clone()),
+                .cause(Reason::DependencyNotReady, cause.to_string()),
             None => self
                 .identity
                 .cause(Reason::Progressing, "the backup is not complete yet"),

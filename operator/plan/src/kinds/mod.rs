@@ -1,4 +1,4 @@
-//! One module for each kind, and one for the edge of an application. Each has `validate.rs` (the spec
+//! One module for each kind, and one each for the edge and the shared volumes of an application. Each has `validate.rs` (the spec
 //! becomes a validated type), files that build the objects, and `status.rs` (the report on the observed
 //! state).
 
@@ -11,4 +11,5 @@ mod environment;
 mod platform;
 mod restore;
 mod service;
+mod volume;
 pub mod worker;

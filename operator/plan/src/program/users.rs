@@ -27,7 +27,7 @@ use crate::{
 ///
 /// An image that starts as root changes the owner of files and then its own user. So it keeps the capabilities
 /// that the container runtime gives by default, except those for forged packets and for device files.
-pub(super) fn declared(
+pub(crate) fn declared(
     mut context: SecurityContext,
     RunAs { user, group }: RunAs,
 ) -> SecurityContext {

@@ -1,6 +1,6 @@
 //! How the operator polls the agents in the pods of a database, and sends commands to them.
 //!
-//! The backup server of a MongoDB has the same interface as that of a PostgreSQL.
+//! The backup servers of a MongoDB and of a shared volume have the same interface as that of a PostgreSQL.
 
 use std::{collections::BTreeMap, net::IpAddr};
 
@@ -20,6 +20,8 @@ pub struct AgentsSource {
     pub store: Option<String>,
     /// A question for that server, and the password of its agent.
     pub search: Option<(Search, Password)>,
+    /// Hosts of the backup servers of an application's volumes.
+    pub volumes: Vec<String>,
 }
 
 impl Source for AgentsSource {
@@ -32,6 +34,8 @@ pub struct AgentsReading {
     pub nodes: BTreeMap<u8, NodeState>,
     pub store: Option<StoreStatus>,
     pub answer: Option<Answer>,
+    /// By the host of the server.
+    pub volumes: BTreeMap<String, StoreStatus>,
 }
 
 /// A command for one agent. It can be repeated.

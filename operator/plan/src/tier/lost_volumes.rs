@@ -15,7 +15,7 @@ use super::{Volumes, volumes::has_source};
 use crate::{Notice, NoticeLevel, Observed, Report};
 
 /// Time for which the `Ready` condition mentions a loss. It is long enough to be seen after some days off.
-const MENTIONED_FOR: SignedDuration = SignedDuration::from_hours(7 * 24);
+pub(crate) const MENTIONED_FOR: SignedDuration = SignedDuration::from_hours(7 * 24);
 
 /// Whether a claim may have been replaced since the recorded time.
 pub(super) fn needs_claims(history: Option<&VolumeHistory>, observed: &Observed) -> bool {

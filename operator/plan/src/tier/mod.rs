@@ -21,11 +21,13 @@ use orlop_crds::{
 };
 
 pub(crate) use credentials::{Credential, Credentials, binding, secret_of_pods};
-pub(crate) use lost_volumes::was_empty_after;
+pub(crate) use lost_volumes::{MENTIONED_FOR, was_empty_after};
 pub(crate) use rendering::{Rendering, all_crash, choose, needs_image, older_default};
 pub(crate) use services::{headless, service};
 pub(crate) use stateful_set::{DataNodes, Mounted};
-pub(crate) use volumes::{Storage, Volumes, is_emptied, is_waiting, may_have_data, set_emptied};
+pub(crate) use volumes::{
+    Storage, Volumes, has_source, is_emptied, is_waiting, may_have_data, set_emptied,
+};
 
 use crate::{
     Observed, Report,

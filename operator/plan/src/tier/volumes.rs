@@ -398,7 +398,7 @@ fn templates(observed: &Observed) -> impl Iterator<Item = Storage> {
 }
 
 /// Whether a user has made the claim from a snapshot, or for an existing volume.
-pub(super) fn has_source(claim: &PersistentVolumeClaim) -> bool {
+pub(crate) fn has_source(claim: &PersistentVolumeClaim) -> bool {
     let mut annotations = claim.metadata.annotations.iter().flatten();
     let is_assigned = annotations.any(|(name, _)| name == "pv.kubernetes.io/bound-by-controller");
     let spec = claim.spec.as_ref();

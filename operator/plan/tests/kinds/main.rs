@@ -34,4 +34,5 @@ mod seed;
 mod standbys;
 mod tier;
 mod toy;
+mod volume_backups;
 mod volumes;

@@ -252,7 +252,7 @@ impl ReleasedCluster {
             AgentsReading {
                 nodes: source.nodes.into_iter().filter_map(state).collect(),
                 store: source.store.map(|host| parse(answer(&host))),
-                answer: None,
+                ..AgentsReading::default()
             }
         };
         // The agents of a Kafka were asked for the broker, and not for a pool.

@@ -55,7 +55,7 @@ impl Nodes {
         let reading = AgentsReading {
             nodes: [(self.leader, primary)].into(),
             store: Some(store),
-            answer: None,
+            ..AgentsReading::default()
         };
         self.simulation.observed.snapshots.agents = Some(answer(reading, now));
     }

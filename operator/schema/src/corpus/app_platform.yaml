@@ -551,6 +551,7 @@ spec:
       standbys: 2
       parameters: {disk: 64MB}
       extensions: [vector]
+      privileges: [CreateRoles]
       locale: de-DE
       pooler: {connections: 10}
     backup:
@@ -669,4 +670,24 @@ spec:
     scale: {max: 1000, minimums: [{min: 2, from: '08:00', until: '18:00', days: [Mon, Fri], timeZone: Europe/Berlin}]}
   - {name: table, source: {postgres: {database: db, query: select count(*) from jobs}}, image: shop}
   jobs: [{name: report, image: shop, migratedBy: web}]
-  volumes: [{name: files, size: 1Gi, accessModes: [ReadWriteMany], storageClassName: fast, deletion: Keep}]
+  volumes:
+  - name: files
+    size: 1Gi
+    accessModes: [ReadWriteMany]
+    storageClassName: fast
+    deletion: Keep
+    backup:
+      runAsUser: 1000
+      schedule: 30 3 * * *
+      keep: 72h
+      store:
+        volume: {storage: 10Gi, storageClassName: cheap}
+        encryptionSecretName: passphrase
+      restoreDrill: {schedule: "@weekly", query: select true}
+      resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}
+  - name: in-bucket
+    size: 1Gi
+    backup:
+      store:
+        s3: {bucket: backups, path: /shop/files, endpoint: "https://minio.storage:9000", region: eu-west-1, secretName: keys}
+      resources: {requests: {memory: 32Mi}, limits: {cpu: 1}}

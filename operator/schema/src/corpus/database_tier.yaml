@@ -44,6 +44,7 @@ spec:
     standbys: 2
     parameters: {disk: 64MB}
     extensions: [vector]
+    privileges: [CreateRoles]
     locale: de-DE
     pooler: {connections: 10}
   backup:

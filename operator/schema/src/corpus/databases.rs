@@ -71,3 +71,21 @@ pub(super) fn old_data() -> Vec<Relation<'static>> {
     })
     .collect()
 }
+
+/// For a Restore with `volume`.
+pub(super) fn of_volume() -> Vec<Relation<'static>> {
+    vec![
+        edit(
+            "files at a point",
+            "/spec/to",
+            json!({"point": "noon"}),
+            Some("spec"),
+        ),
+        edit(
+            "files from a database",
+            "/spec/from",
+            json!({"database": "db"}),
+            Some("spec"),
+        ),
+    ]
+}

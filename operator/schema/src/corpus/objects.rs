@@ -66,6 +66,7 @@ pub(super) fn cases(kind: &'static Kind, seeds: &[Value]) -> Vec<Case> {
             let store = databases::store("/spec/from/store", "spec.from.store");
             relations.extend(of_seed(0, store));
             relations.extend(of_seed(1, databases::old_data()));
+            relations.extend(of_seed(4, databases::of_volume()));
         }
         "WorkerPool" => {
             relations.extend(of_seed(0, name_lengths(52)));

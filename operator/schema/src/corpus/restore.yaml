@@ -9,7 +9,6 @@ metadata:
 spec:
   database: shop-db
   from:
-    database: earlier-db
     store:
       volume: {storage: 10Gi, storageClassName: cheap}
       encryptionSecretName: passphrase
@@ -29,6 +28,7 @@ metadata: {name: from-bucket}
 spec:
   database: shop-db
   from:
+    database: earlier-db
     store:
       s3:
         bucket: backups
@@ -44,3 +44,10 @@ metadata: {name: to-point}
 spec:
   database: shop-db
   to: {point: before the import}
+---
+apiVersion: orlop.dev/v1alpha1
+kind: Restore
+metadata: {name: of-files}
+spec:
+  volume: shop.files
+  from: {volume: earlier.files}

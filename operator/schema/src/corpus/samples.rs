@@ -18,6 +18,7 @@ pub(super) fn matching(pattern: Option<&Regex>, length: usize) -> Option<String>
             "b".repeat(63)
         ),
         "1".repeat(length),
+        format!("a.{}", "a".repeat(length.saturating_sub(2))),
         "metadata.uid".to_owned(),
         "@daily".to_owned(),
         "99999ms".repeat(4),

@@ -1,4 +1,4 @@
-//! Interface of a backup server, the same for PostgreSQL and MongoDB: its configuration, its state, and
+//! Interface of a backup server, the same for PostgreSQL, MongoDB and shared volumes: its configuration, its state, and
 //! the search for the way to a point in time.
 
 mod schedule;
@@ -58,7 +58,7 @@ pub struct Bucket {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Protected {
-    /// `<namespace>/<name>` of the DatabaseTier.
+    /// `<namespace>/<name>` of the DatabaseTier, or of the claim of a shared volume.
     pub database: String,
     /// For PostgreSQL: host of the Service of the primary.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -95,6 +95,10 @@ pub struct StoreStatus {
     pub space: Space,
     /// Address of the server's pod. A PostgreSQL that is deleted sends its last log there.
     pub address: Option<std::net::IpAddr>,
+    /// For a volume: the user to which its files belong, if the server runs as another one.
+    pub user: Option<u32>,
+    /// For a volume: the Restores whose replaced files are still there.
+    pub old_data: Vec<String>,
 }
 
 impl StoreStatus {

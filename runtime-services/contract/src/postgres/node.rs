@@ -39,12 +39,24 @@ pub struct NodeConfig {
     /// the operator changes no configuration and restarts no node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub locale: Option<Locale>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub privileges: Vec<Privilege>,
     /// Host of the backup server, which gets the write-ahead log.
     pub backup_host: Option<String>,
     /// Connections of PgBouncer to PostgreSQL. `None` without PgBouncer.
     pub pool_size: Option<u16>,
     /// `None` for a database with one node.
     pub patroni: Option<Patroni>,
+}
+
+/// The attributes `CREATEDB` and `CREATEROLE` of a role.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, schemars::JsonSchema,
+)]
+#[schemars(inline)]
+pub enum Privilege {
+    CreateDatabases,
+    CreateRoles,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, convert::Infallible, time::Duration};
 
 use anyhow::{Result, ensure};
-use orlop_contract::postgres::{NodeStatus, Role, USER};
+use orlop_contract::postgres::{DATABASE, NodeStatus, Role, USER};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::{Client, types::Type};
 
@@ -26,6 +26,9 @@ const DETACHED_MAX: Duration = Duration::from_secs(15);
 const STUCK_MAX: Duration = Duration::from_secs(30);
 /// A standby that has started answers reads once it has at most this much of the log to apply.
 const CAUGHT_UP_BYTES: i64 = 16 << 20;
+/// Time that a client gets to create its database again after it has dropped it, as `rails db:reset` does. The
+/// agent then creates what is missing.
+const RESET_MAX: Duration = Duration::from_secs(20);
 
 const QUERY: &str = "select
     pg_is_in_recovery(),
@@ -38,7 +41,8 @@ const QUERY: &str = "select
         select json_object_agg(application_name, greatest(pg_current_wal_lsn() - replay_lsn, 0))
         from pg_stat_replication where replay_lsn is not null)::text end,
     (select min(backup_streamed * 10 / nullif(backup_total, 0)) * 10 from pg_stat_progress_basebackup),
-    (select rolpassword from pg_authid where rolname = $1)";
+    (select rolpassword from pg_authid where rolname = $1),
+    (select oid from pg_database where datname = $2)";
 
 /// One answer of PostgreSQL.
 #[derive(Default)]
@@ -53,6 +57,8 @@ struct Reading {
     copy_percent: Option<u8>,
     /// The salted hash of the clients' password.
     password_hash: Option<String>,
+    /// Identifier of the clients' database, if it exists.
+    database: Option<u32>,
 }
 
 #[derive(Default)]
@@ -60,6 +66,8 @@ struct Monitor {
     client: Option<Client>,
     /// `None` until this process has set up the database.
     set_up: Option<setup::Stored>,
+    /// Since when the clients' database is not the one that was set up.
+    replaced: Option<Instant>,
     /// The timeline for which the volume records this node as the primary.
     recorded: Option<u32>,
     /// Whether the standby has caught up since it started or was last detached for too long.
@@ -111,7 +119,7 @@ impl Monitor {
             None => self.client.insert(sql::local("postgres").await?),
         };
         let row = client
-            .query_typed_one(QUERY, &[(&USER, Type::NAME)])
+            .query_typed_one(QUERY, &[(&USER, Type::NAME), (&DATABASE, Type::NAME)])
             .await?;
         let behind: Option<i64> = row.try_get(4)?;
         let timeline: Option<&str> = row.try_get(2)?;
@@ -132,6 +140,7 @@ impl Monitor {
                 .map(u8::try_from)
                 .transpose()?,
             password_hash: row.try_get(7)?,
+            database: row.try_get(8)?,
         })
     }
 
@@ -151,11 +160,19 @@ impl Monitor {
     /// Returns whether the primary is ready for clients.
     async fn set_up(&mut self, node: &Node, reading: &Reading) -> bool {
         (self.detached, self.stuck) = (None, None);
+        let is_replaced = self
+            .set_up
+            .as_ref()
+            .is_some_and(|stored| Some(stored.database) != reading.database);
+        self.replaced = is_replaced.then(|| self.replaced.unwrap_or_else(Instant::now));
+        let is_due = self
+            .replaced
+            .is_some_and(|since| since.elapsed() > RESET_MAX);
         let attempt = async {
             let passwords = Passwords::read()?;
             match (&self.client, &mut self.set_up) {
                 (None, _) => (),
-                (Some(client), Some(stored)) if stored.passwords == passwords => {
+                (Some(client), Some(stored)) if stored.passwords == passwords && !is_due => {
                     let found = reading.password_hash.as_deref();
                     stored.keep_password(client, found).await?;
                 }

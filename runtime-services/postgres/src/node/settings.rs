@@ -10,7 +10,7 @@ use orlop_contract::{
 };
 
 use super::{Node, archive};
-use crate::programs;
+use crate::{programs, sql};
 
 pub(super) const FILE: &str = "/tmp/postgresql.conf";
 
@@ -24,6 +24,18 @@ pub(super) async fn write(node: &Node) -> Result<()> {
     if node.config.backup_host.is_some() {
         text += &line("archive_mode", "on");
         text += &line("archive_command", &archive::command());
+    }
+    if !node.config.extensions.is_empty() {
+        // Most extensions need a superuser. With this library, clients can manage the declared ones, as their
+        // dumps and migrations expect.
+        let names: Vec<_> = node
+            .config
+            .extensions
+            .iter()
+            .map(|name| sql::identifier(name))
+            .collect();
+        text += &line("local_preload_libraries", "pgextwlist");
+        text += &line("extwlist.extensions", &names.join(","));
     }
     let data = node.volume.data();
     for (name, value) in &node.config.parameters {

@@ -5,8 +5,8 @@ use orlop_agent::files;
 use orlop_contract::{
     backup::KEYS_DIR,
     postgres::{
-        AUTH_DIR, DATABASE, Locale, REPLICATION_PASSWORD, REPLICATION_USER, TEXT_SEARCH, USER,
-        USER_PASSWORD,
+        AUTH_DIR, DATABASE, Locale, Privilege, REPLICATION_PASSWORD, REPLICATION_USER, TEXT_SEARCH,
+        USER, USER_PASSWORD,
     },
 };
 use tokio_postgres::{Client, SimpleQueryMessage};
@@ -41,6 +41,8 @@ impl Passwords {
 /// What a finished setup has stored in the database.
 pub(super) struct Stored {
     pub(super) passwords: Passwords,
+    /// Identifier of the clients' database.
+    pub(super) database: u32,
     /// The salted hash of the clients' password.
     hash: String,
 }
@@ -64,14 +66,26 @@ impl Stored {
     }
 }
 
-/// Runs on the primary. The clients' role owns their database and has no other rights, except to
-/// name restore points.
+/// Runs on the primary. The clients' role owns their database, may name restore points, and has the declared
+/// privileges.
 pub(super) async fn run(node: &Node, client: &Client, passwords: Passwords) -> Result<Stored> {
     client
         .batch_execute(&sql::session_defaults("postgres"))
         .await?;
-    let hash = role(client, USER, "login", &passwords.user).await?;
-    database(node, client).await?;
+    let negation = |privilege| {
+        if node.config.privileges.contains(&privilege) {
+            ""
+        } else {
+            "no"
+        }
+    };
+    let rights = format!(
+        "login {}createdb {}createrole",
+        negation(Privilege::CreateDatabases),
+        negation(Privilege::CreateRoles)
+    );
+    let hash = role(client, USER, &rights, &passwords.user).await?;
+    let database = database(node, client).await?;
     if node.config.patroni.is_some() {
         let password = &passwords.replication;
         role(client, REPLICATION_USER, "login replication", password).await?;
@@ -100,16 +114,21 @@ pub(super) async fn run(node: &Node, client: &Client, passwords: Passwords) -> R
             created => created?,
         }
     }
-    Ok(Stored { passwords, hash })
+    Ok(Stored {
+        passwords,
+        database,
+        hash,
+    })
 }
 
-/// Creates the clients' database with the declared locale. An existing one keeps its own.
-async fn database(node: &Node, client: &Client) -> Result<()> {
+/// Creates the clients' database with the declared locale, and returns its identifier. An existing one keeps its
+/// own locale.
+async fn database(node: &Node, client: &Client) -> Result<u32> {
     let declared = node.config.locale.as_ref();
     let find = format!(
         "select datctype, case when datlocprovider = 'i' then datlocale end, (
             select split_part(setting, '=', 2) from pg_db_role_setting, unnest(setconfig) as setting
-            where setdatabase = pg_database.oid and setrole = 0 and starts_with(setting, '{TEXT_SEARCH}='))
+            where setdatabase = pg_database.oid and setrole = 0 and starts_with(setting, '{TEXT_SEARCH}=')), oid
         from pg_database where datname = '{DATABASE}'"
     );
     let found = if let Some(existing) = client.query_typed(&find, &[]).await?.pop() {
@@ -140,7 +159,7 @@ async fn database(node: &Node, client: &Client) -> Result<()> {
     if let Some(statement) = change {
         client.batch_execute(&statement).await?;
     }
-    Ok(())
+    Ok(found.try_get(3)?)
 }
 
 /// Creates or changes a role, and returns the hash of its password as the same transaction has read it.

@@ -32,7 +32,7 @@ pub(super) const HEALTH: (&str, u16) = ("health", HEALTH_PORT);
 pub(super) const BACKUP: (&str, u16) = ("backup", BACKUP_PORT);
 
 /// Longest name of a Service or a Job, which is also the value of a label.
-pub(super) const LABEL_CHARS_MAX: usize = 63;
+pub(crate) const LABEL_CHARS_MAX: usize = 63;
 
 /// A fast shutdown writes all changed buffers, up to a quarter of the memory, to a possibly slow
 /// disk.
@@ -43,6 +43,8 @@ const GRACE_SECS: i64 = 120;
 pub(crate) enum Agent {
     Postgres,
     MongoDb,
+    /// For a shared volume. The name of its claim stands for that of a database.
+    Volume,
 }
 
 impl Agent {
@@ -52,11 +54,20 @@ impl Agent {
         postgres.or(spec.mongodb.as_ref().map(|_| Self::MongoDb))
     }
 
+    /// The word for what it protects, and the command of `orlop` for that.
+    pub(crate) const fn words(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Postgres | Self::MongoDb => ("database", "db"),
+            Self::Volume => ("volume", "volume"),
+        }
+    }
+
     /// Name of the Deployment, the Service and the claim of a database's backup server.
     pub(crate) fn server(self, database: &str) -> String {
         match self {
             Self::Postgres => format!("{database}-pg-backup"),
             Self::MongoDb => at_most(database, LABEL_CHARS_MAX, "mongo-backup"),
+            Self::Volume => at_most(&database.replace('.', "-"), LABEL_CHARS_MAX, "files-backup"),
         }
     }
 
@@ -64,7 +75,7 @@ impl Agent {
     pub(crate) fn keys(self, database: &str) -> String {
         match self {
             Self::Postgres => format!("{database}-pg-keys"),
-            Self::MongoDb => self.server(database),
+            Self::MongoDb | Self::Volume => self.server(database),
         }
     }
 
@@ -73,11 +84,12 @@ impl Agent {
         match self {
             Self::Postgres => at_most(database, NAME_CHARS_MAX, "pg-drill"),
             Self::MongoDb => at_most(database, NAME_CHARS_MAX, "mongo-drill"),
+            Self::Volume => at_most(&database.replace('.', "-"), NAME_CHARS_MAX, "files-drill"),
         }
     }
 
     /// The path of a setting in the spec of a database, for a cause whose failing object is `blamed`.
-    pub(super) fn field(self, database: &str, setting: &str, blamed: &str) -> Option<String> {
+    pub(crate) fn field(self, database: &str, setting: &str, blamed: &str) -> Option<String> {
         let server = self.server(database);
         let mut of_server = [Kind::Deployment, Kind::PersistentVolumeClaim].into_iter();
         if setting == "store"
@@ -92,11 +104,12 @@ impl Agent {
         match self {
             Self::Postgres => tier::field("spec.postgres", setting),
             Self::MongoDb => tier::field("spec.mongodb", setting),
+            Self::Volume => None,
         }
     }
 
     /// Lets the agent do `job` in the pod.
-    pub(super) fn run<'a>(
+    pub(crate) fn run<'a>(
         self,
         mut pod: DataNodes<'a>,
         job: &str,
@@ -107,6 +120,10 @@ impl Agent {
             Self::MongoDb => {
                 pod.scratch.clear();
                 (&["orlop-mongodb-agent", job], mongodb::CONFIG)
+            }
+            Self::Volume => {
+                pod.scratch.clear();
+                (&["orlop-volume-agent", job], orlop_contract::volume::CONFIG)
             }
         };
         pod.command = Some(command.iter().map(|it| (*it).to_owned()).collect());
@@ -121,7 +138,7 @@ impl Agent {
 }
 
 /// The parts that every pod of a database has, also without the agent.
-pub(super) fn base<'a>(
+pub(crate) fn base<'a>(
     image: &str,
     pods: &'a PodOptions,
     resources: Option<&Resources>,
@@ -172,14 +189,14 @@ pub(super) fn ports(ports: &[(&'static str, u16)]) -> Vec<(&'static str, i32)> {
     ports.map(|(name, port)| (*name, (*port).into())).collect()
 }
 
-pub(super) fn add_label(template: &mut PodTemplateSpec, name: &str, value: &str) {
+pub(crate) fn add_label(template: &mut PodTemplateSpec, name: &str, value: &str) {
     let labels = &mut template.metadata.get_or_insert_default().labels;
     let labels = labels.get_or_insert_default();
     labels.insert(name.to_owned(), value.to_owned());
 }
 
 /// A claim as volume, or without one a directory that is deleted with the pod.
-pub(super) fn volume(claim: Option<String>) -> Volume {
+pub(crate) fn volume(claim: Option<String>) -> Volume {
     Volume {
         empty_dir: claim.is_none().then(Default::default),
         persistent_volume_claim: claim.map(|claim_name| PersistentVolumeClaimVolumeSource {

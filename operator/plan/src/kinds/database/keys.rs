@@ -38,8 +38,8 @@ impl Keys {
         keys
     }
 
-    /// Only the password of the backup server of a MongoDB. In the Secret of the members, it would restart them.
-    pub(super) fn of_agent(owner: &Tier, name: String, observed: &Observed) -> Self {
+    /// Only the password of a backup server. In the Secret of the members of a MongoDB, it would restart them.
+    pub(crate) fn of_agent(owner: &Tier, name: String, observed: &Observed) -> Self {
         Self {
             entries: [(
                 AGENT_PASSWORD,

@@ -1,4 +1,4 @@
-//! The connections of an application's own pods, which are those of the edge and of the jobs, and the
+//! The connections of an application's own pods, which are those of the edge, the jobs and the backups, and the
 //! policies of an application with `isolated`.
 
 use std::collections::BTreeSet;
@@ -12,7 +12,10 @@ use crate::{
         Isolation, Peer, Pods, Scope,
         flows::{self, flow, uses},
     },
-    kinds::edge::{DesiredEdge, METRICS_PORT},
+    kinds::{
+        edge::{DesiredEdge, METRICS_PORT},
+        volume::ValidatedVolume,
+    },
     names::{EDGE, EDGE_PORTS},
     program::bindings,
 };
@@ -23,7 +26,11 @@ pub(super) fn of(
     observed: &Observed,
 ) -> Vec<Flow> {
     let application = Pods::of(Kind::AppPlatform, &platform.application.name);
-    let mut all = BTreeSet::new();
+    let mut all: BTreeSet<_> = platform
+        .volumes
+        .iter()
+        .flat_map(ValidatedVolume::flows)
+        .collect();
     if let Some(edge) = edge {
         let pods = &application.part(EDGE);
         all.insert(flow(Peer::Anywhere, pods, EDGE_PORTS));

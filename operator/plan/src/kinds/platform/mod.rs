@@ -26,6 +26,7 @@ use self::{
     handover::{Handover, routes},
     jobs::Jobs,
     secrets::Secrets,
+    shared_volumes::Volumes,
     status::Pending,
     validate::ValidatedPlatform,
 };
@@ -74,7 +75,12 @@ impl Reconcile for AppPlatform {
         let copies = rollout::secret_names(&platform.application, observed);
         let mut all = ObjectName::secrets(declared.chain(copies));
         all.extend(jobs::claim_names(platform));
-        all.extend(shared_volumes::claim_names(platform));
+        all.extend(
+            platform
+                .volumes
+                .iter()
+                .flat_map(|volume| volume.to_read(observed)),
+        );
         all.extend(secrets::to_read(platform));
         all
     }
@@ -87,6 +93,7 @@ impl Reconcile for AppPlatform {
             sources: Sources {
                 denied_port: flows::scope(platform)
                     .and_then(|it| enforcement::source(it, observed)),
+                agents: shared_volumes::backup_servers(platform),
                 ..Sources::default()
             },
             certificate: None,
@@ -94,7 +101,22 @@ impl Reconcile for AppPlatform {
     }
 
     fn refusal(platform: &ValidatedPlatform, observed: &Observed) -> Option<Invalid> {
-        release_settings::refusal(platform, observed)
+        let of_volume = platform
+            .volumes
+            .iter()
+            .find_map(|volume| volume.refusal(observed));
+        release_settings::refusal(platform, observed).or(of_volume)
+    }
+
+    /// A Backup expires when the range of the store begins after it.
+    fn has_news_for_readers(&self, before: &Self) -> bool {
+        let oldest = |application: &Self| -> Vec<_> {
+            let volumes = application.status.iter().flat_map(|status| &status.volumes);
+            volumes
+                .filter_map(|volume| Some(volume.backup.as_ref()?.reachable_from.0))
+                .collect()
+        };
+        oldest(self) != oldest(before)
     }
 
     fn needs_neighbours(&self) -> bool {
@@ -155,10 +177,11 @@ impl Reconcile for AppPlatform {
         // No pod starts without its policies, secrets and claims, or while a host name leads to another application.
         // The edge refers to the components, so it follows them.
         let secrets = Secrets::new(platform, recorded, observed);
+        let volumes = Volumes::new(platform, observed);
         let hosts = host_names::objects(platform);
         let policies = isolation.iter().flat_map(|it| &it.policies);
         let first = policies.chain(&secrets.objects).chain(&hosts);
-        let first = first.cloned().chain(shared_volumes::claims(platform));
+        let first = first.chain(&volumes.claims).cloned();
         let mut objects: Vec<_> = first.chain(declared.clone()).collect();
         objects.retain(|object| !held.contains_key(&object.name()));
         unmigrated.hold_back(&mut objects);
@@ -169,6 +192,7 @@ impl Reconcile for AppPlatform {
         let jobs = Jobs::new(platform, &unmigrated.leaders, recorded, observed, now);
         objects.extend(jobs.objects());
         let mut keep = jobs.keep();
+        keep.extend(volumes.complete(&mut objects));
         // A Secret that lacks its value is not among the objects, and must not be deleted.
         keep.extend(secrets::to_read(platform));
         keep.extend(retiring.keys().chain(held.keys()).cloned());
@@ -193,6 +217,7 @@ impl Reconcile for AppPlatform {
         };
         let mut report = report(platform, (status, writes), secrets, edge, observed, now);
         report.wake_at = report.wake_at.into_iter().chain(jobs.wake_at(now)).min();
+        volumes.report(&mut report, now);
         match isolation {
             Some(isolation) => isolation.report(report, now),
             None => report,
@@ -227,7 +252,6 @@ fn report(
     let readiness = readiness.with_remark(&secrets.remarks.concat());
     let mut readiness = readiness.with_remark(&status::remark(&status, edge));
     if readiness.reason() == Reason::Available {
-        readiness = readiness.with_remark(&shared_volumes::remark(platform));
         readiness = readiness.with_remark(observed.cluster.remark());
     }
     // The components wake the application themselves.

@@ -1,17 +1,15 @@
 //! The volumes of an application. It creates their claims, and its programs refer to them by their short names.
 
-use orlop_crds::{AppPlatformSpec, pod::Volume};
+use jiff::Timestamp;
+use orlop_crds::{AppPlatformSpec, AppPlatformStatus, Reason, RootCause, pod::Volume};
 
 use super::validate::ValidatedPlatform;
 use crate::{
-    Invalid, Kind, Object, ObjectName,
-    program::volumes::{self, shared},
+    AgentsSource, Invalid, Kind, Object, ObjectName, Observed, Report,
+    engine::DEADLINE,
+    kinds::{database::backup::restores, volume::ValidatedVolume},
+    program::volumes::shared,
 };
-
-/// No name of an application or a component has a dot, so no other claim of Orlop can have this name.
-fn claim_name(application: &str, volume: &str) -> String {
-    format!("{application}.{volume}")
-}
 
 /// Checks the references of all programs, and replaces them by the names of the claims.
 pub(super) fn resolve(spec: &mut AppPlatformSpec, application: &str) -> Result<(), Invalid> {
@@ -44,7 +42,9 @@ pub(super) fn resolve(spec: &mut AppPlatformSpec, application: &str) -> Result<(
             .iter_mut()
             .filter_map(|volume| volume.shared.as_mut())
         {
-            shared.name = claim_name(application, &shared.name);
+            if let Some(volume) = declared.iter().find(|volume| volume.name == shared.name) {
+                shared.name = volume.claim_name(application);
+            }
         }
         Ok(())
     };
@@ -63,32 +63,120 @@ pub(super) fn resolve(spec: &mut AppPlatformSpec, application: &str) -> Result<(
         .try_for_each(|job| resolve("jobs", &job.name, &mut job.extensions.volumes))
 }
 
+/// The claims of the files and of their backups.
 pub(super) fn claim_names(platform: &ValidatedPlatform) -> impl Iterator<Item = ObjectName> {
     let names = platform
-        .spec
         .volumes
         .iter()
-        .map(|volume| claim_name(&platform.application.name, &volume.name));
+        .flat_map(|volume| [volume.name.clone(), volume.server()]);
     names.map(|name| ObjectName::new(Kind::PersistentVolumeClaim, &name))
 }
 
-pub(super) fn claims(platform: &ValidatedPlatform) -> impl Iterator<Item = Object> {
-    let named = platform.spec.volumes.iter().zip(claim_names(platform));
-    named.map(|(volume, claim)| volumes::claim(&volume.claim, platform.metadata(claim.name)).into())
-}
-
-/// For the message of a ready application: the programs of a volume fail together with their node.
-pub(super) fn remark(platform: &ValidatedPlatform) -> String {
-    let for_one_node = platform
-        .spec
+pub(super) fn backup_servers(platform: &ValidatedPlatform) -> Option<AgentsSource> {
+    let volumes: Vec<_> = platform
         .volumes
         .iter()
-        .filter(|volume| volume.claim.is_exclusive());
-    let remarks = for_one_node.map(|volume| {
-        format!(
-            "; all pods with the volume '{}' run on one node",
-            volume.name
-        )
-    });
-    remarks.collect::<Vec<_>>().concat()
+        .filter_map(ValidatedVolume::server_host)
+        .collect();
+    (!volumes.is_empty()).then(|| AgentsSource {
+        volumes,
+        ..AgentsSource::default()
+    })
+}
+
+/// The volumes in one pass.
+pub(super) struct Volumes<'a> {
+    all: &'a [ValidatedVolume],
+    observed: &'a Observed,
+    pub(super) claims: Vec<Object>,
+    /// Claims whose programs are not created or changed before a Restore has succeeded, so that none sees them empty.
+    awaited: Vec<&'a str>,
+    problems: Vec<RootCause>,
+}
+
+impl<'a> Volumes<'a> {
+    pub(super) fn new(platform: &'a ValidatedPlatform, observed: &'a Observed) -> Self {
+        let (mut claims, mut awaited, mut problems) = (Vec::new(), Vec::new(), Vec::new());
+        for volume in &platform.volumes {
+            match volume.claim(platform.metadata(volume.name.clone()), observed) {
+                Ok(claim) => claims.push(claim.into()),
+                Err(cause) => problems.push(cause),
+            }
+            let mut programs = observed.children.iter().chain(&observed.left_components);
+            let is_unused = !programs.any(|program| mounts(program, &volume.name));
+            if let Some(restore) = volume.awaited(is_unused, observed) {
+                awaited.push(volume.name.as_str());
+                problems.push(restores::held(&volume.owner, restore));
+            }
+        }
+        Self {
+            all: &platform.volumes,
+            observed,
+            claims,
+            awaited,
+            problems,
+        }
+    }
+
+    /// Removes the programs that wait from the objects to write, and adds the objects of the backups. Returns what must
+    /// not be deleted, although it is not among them.
+    pub(super) fn complete(&self, objects: &mut Vec<Object>) -> Vec<ObjectName> {
+        let waiting = objects.extract_if(.., |object| {
+            self.awaited.iter().any(|claim| mounts(object, claim))
+        });
+        let mut keep: Vec<_> = waiting.map(|object| object.name()).collect();
+        for volume in self.all {
+            objects.extend(volume.backup_objects(self.observed));
+            keep.extend(volume.drills(self.observed));
+        }
+        keep
+    }
+
+    pub(super) fn report(self, report: &mut Report<AppPlatformStatus>, now: Timestamp) {
+        let (mut conditions, mut remarks) = (Vec::new(), String::new());
+        for volume in self.all {
+            let mut status = volume.status(self.observed);
+            conditions.extend(volume.report_backups(&mut status, self.observed, now));
+            remarks += &volume.remark(&status, now);
+            report.status.volumes.push(status);
+        }
+        let worst = conditions
+            .into_iter()
+            .min_by_key(|condition| (condition.status, condition.reason));
+        report.conditions.extend(worst);
+        // A problem of a volume is also the cause of the components that wait for it.
+        if !self.problems.is_empty() {
+            report.deadline = DEADLINE;
+        }
+        report.readiness = match (self.problems.into_iter().min(), report.readiness.take()) {
+            (Some(cause), _) => Some(cause.into()),
+            (None, Some(ready)) if ready.reason() == Reason::Available => {
+                Some(ready.with_remark(&remarks))
+            }
+            (None, other) => other,
+        };
+    }
+}
+
+/// Whether the object runs a program with this claim.
+fn mounts(object: &Object, claim: &str) -> bool {
+    let job = match object {
+        Object::AppService(service) => {
+            return shared::claims(&service.spec.container.extensions.volumes).contains(claim);
+        }
+        Object::WorkerPool(pool) => {
+            return shared::claims(&pool.spec.extensions.volumes).contains(claim);
+        }
+        Object::CronJob(cron_job) => &cron_job.spec.job_template.spec,
+        Object::Job(job) => &job.spec,
+        _ => return false,
+    };
+    let volumes = job
+        .iter()
+        .flat_map(|job| &job.template.spec)
+        .flat_map(|pod| &pod.volumes)
+        .flatten();
+    volumes
+        .flat_map(|volume| &volume.persistent_volume_claim)
+        .any(|source| source.claim_name == claim)
 }

@@ -29,6 +29,7 @@ use crate::{
     kinds::{
         cache,
         edge::{self, Application, Routed},
+        volume::ValidatedVolume,
     },
     kube::labels,
     names::EDGE,
@@ -46,6 +47,7 @@ pub struct ValidatedPlatform {
     pub(crate) spec: AppPlatformSpec,
     pub(crate) jobs: Vec<ValidatedJob>,
     pub(crate) secrets: Vec<ValidatedSecret>,
+    pub(crate) volumes: Vec<ValidatedVolume>,
     /// `None` if no component has a route.
     pub(crate) edge: Option<Edge>,
 }
@@ -168,8 +170,11 @@ pub(crate) fn validate(
         edge_image: settings.images.edge.clone(),
         counts_clients: spec.counts_clients(),
     };
+    let volumes = object.spec.volumes.iter();
+    let volumes = volumes.map(|declared| ValidatedVolume::new(object, declared, settings));
     Ok(ValidatedPlatform {
         secrets: secrets::validate(object, &application.name)?,
+        volumes: volumes.collect::<Result<_, _>>()?,
         application,
         spec: resolved,
         jobs,

@@ -1,8 +1,10 @@
 //! Restore: checks that a target can be reached, and reports how the database gets there.
 //!
 //! The Restore itself stops nothing. It asks a backup server for the way to its target, and records
-//! the answer. Only then the DatabaseTier sees it as accepted, and executes it.
+//! the answer. Only then the DatabaseTier sees it as accepted, and executes it. A Restore of a shared
+//! volume stops nothing at all, so it does the work itself, in `files`.
 
+mod files;
 mod origin;
 mod validate;
 
@@ -19,26 +21,28 @@ use crate::{
     Invalid, Kind, Needs, Object, ObjectName, Observed, Readiness, Reconcile, Report, Settings,
     Sources, Writes, diagnosis,
     engine::{remedy, soon},
-    kinds::database::{agent::Agent, backup::server, keys::Keys},
+    kinds::{
+        database::{agent::Agent, backup::server, keys::Keys},
+        volume,
+    },
 };
 
 impl Reconcile for Restore {
     type Valid = ValidatedRestore;
 
     const FIELD_MANAGER: &'static str = "orlop-restore";
-    const CHILDREN: &'static [Kind] = &[Kind::Deployment, Kind::Secret, Kind::Service];
+    const CHILDREN: &'static [Kind] = &[Kind::Deployment, Kind::Job, Kind::Secret, Kind::Service];
 
     fn validate(&self, settings: &Settings) -> Result<ValidatedRestore, Invalid> {
         validate::validate(self, settings)
     }
 
     fn references(restore: &ValidatedRestore) -> Vec<ObjectName> {
-        let databases = [&restore.database]
+        let subjects = [&restore.subject]
             .into_iter()
-            .chain(&restore.from.database);
-        let mut names: Vec<_> = databases
-            .map(|it| ObjectName::new(Kind::DatabaseTier, it))
-            .collect();
+            .chain(&restore.from.database)
+            .chain(&restore.from.volume);
+        let mut names: Vec<_> = subjects.map(|subject| volume::declarer(subject)).collect();
         if let Target::Backup(name) = &restore.target {
             names.push(ObjectName::new(Kind::Backup, name));
         }
@@ -46,10 +50,13 @@ impl Reconcile for Restore {
     }
 
     fn target(&self) -> Option<ObjectName> {
-        Some(ObjectName::new(Kind::DatabaseTier, &self.spec.database))
+        Some(volume::declarer(self.spec.subject()))
     }
 
     fn unwatched(restore: &ValidatedRestore, observed: &Observed) -> Vec<ObjectName> {
+        if restore.is_volume {
+            return files::to_read(restore, observed);
+        }
         let origin = searched(restore, observed);
         let of_store = origin
             .iter()
@@ -61,7 +68,7 @@ impl Reconcile for Restore {
         let Some(origin) = searched(restore, observed) else {
             return Needs::default();
         };
-        let (name, domain) = (restore.own_server(), &restore.cluster_domain);
+        let (name, domain) = (restore.own_server(), &restore.settings.cluster_domain);
         let services = std::slice::from_ref(&name);
         let hosts = Keys::missing_certificate(&restore.identity, &name, services, domain, observed);
         Needs {
@@ -84,6 +91,9 @@ impl Reconcile for Restore {
         observed: &Observed,
         now: Timestamp,
     ) -> Report<RestoreStatus> {
+        if restore.is_volume {
+            return files::plan(restore, recorded, observed, now);
+        }
         let next = match (restore.recorded.phase, &restore.from.old_data) {
             (None, None) => search(restore, observed, now),
             (None, Some(name)) => find_old_data(restore, name, observed),
@@ -225,7 +235,7 @@ fn follow(restore: &ValidatedRestore, observed: &Observed) -> Next {
 fn readiness(restore: &ValidatedRestore, status: &RestoreStatus) -> Readiness {
     let result = status.result.as_deref().unwrap_or("the data is restored");
     let (reason, detail) = match status.phase {
-        Some(RestorePhase::Succeeded) if restore.is_confirmed => {
+        Some(RestorePhase::Succeeded) if restore.is_confirmed || status.discarded => {
             return Readiness::available(result);
         }
         Some(RestorePhase::Succeeded) => {

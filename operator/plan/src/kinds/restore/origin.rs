@@ -41,19 +41,63 @@ impl ValidatedRestore {
         self.identity.object_name("pg-source")
     }
 
+    /// The target with a label in place of the name of a Backup, and that Backup.
+    pub(super) fn resolved_target<'a>(
+        &self,
+        observed: &'a Observed,
+    ) -> Result<(Target, Option<&'a Backup>), RootCause> {
+        let backup = observed.references::<Backup>().next();
+        let made = backup.and_then(|backup| backup.status.as_ref());
+        let target = match (&self.target, made.and_then(|it| it.label.clone())) {
+            (Target::Backup(_), Some(label)) => Target::Backup(label),
+            // A label starts with its date, and the name of a Backup with a letter.
+            (Target::Backup(name), None) if !name.starts_with(|c: char| c.is_ascii_digit()) => {
+                let (reason, state) = match backup {
+                    Some(_) => (Reason::DependencyNotReady, "is not complete"),
+                    None => (Reason::DependencyMissing, "does not exist"),
+                };
+                return Err(self
+                    .identity
+                    .cause(reason, format!("the Backup '{name}' {state}")));
+            }
+            (target, _) => target.clone(),
+        };
+        if let Some(other) = backup.filter(|backup| backup.spec.volume.is_some() != self.is_volume)
+        {
+            let detail = format!(
+                "the Backup is one of '{}', and a database and a volume cannot replace each other",
+                other.spec.subject()
+            );
+            return Err(self
+                .identity
+                .cause(Reason::DependencyMissing, detail)
+                .with_fix(Fix::outside("create a Restore with another Backup")));
+        }
+        Ok((target, backup))
+    }
+
+    /// The cause if neither the Restore nor its origin names a store.
+    pub(super) fn without_store(&self, detail: String) -> RootCause {
+        let fix =
+            Fix::outside("create a Restore that names the store of the backups in `from.store`");
+        self.identity
+            .cause(Reason::DependencyMissing, detail)
+            .with_fix(fix.with_field("spec.from.store"))
+    }
+
     /// # Errors
     /// The DatabaseTier does not exist, or is external.
     pub(super) fn destination<'a>(
         &self,
         observed: &'a Observed,
     ) -> Result<(&'a DatabaseTier, Agent), RootCause> {
-        let database = observed.database(&self.database);
+        let database = observed.database(&self.subject);
         database
             .and_then(|it| Some((it, Agent::of(&it.spec)?)))
             .ok_or_else(|| {
                 let detail = format!(
                     "no database '{}' with `postgres` or `mongodb` exists",
-                    self.database
+                    self.subject
                 );
                 self.identity.cause(Reason::DependencyMissing, detail)
             })
@@ -67,27 +111,15 @@ impl<'a> Origin<'a> {
         restore: &'a ValidatedRestore,
         observed: &'a Observed,
     ) -> Result<Self, RootCause> {
-        let (from, identity) = (&restore.from, &restore.identity);
+        let from = &restore.from;
         let (destination, agent) = restore.destination(observed)?;
-        let backup = observed.references::<Backup>().next();
+        let (target, backup) = restore.resolved_target(observed)?;
         let made = backup.and_then(|backup| backup.status.as_ref());
-        let target = match (&restore.target, made.and_then(|it| it.label.clone())) {
-            (Target::Backup(_), Some(label)) => Target::Backup(label),
-            // A label starts with its date, and the name of a Backup with a letter.
-            (Target::Backup(name), None) if !name.starts_with(|c: char| c.is_ascii_digit()) => {
-                let (reason, state) = match backup {
-                    Some(_) => (Reason::DependencyNotReady, "is not complete"),
-                    None => (Reason::DependencyMissing, "does not exist"),
-                };
-                return Err(identity.cause(reason, format!("the Backup '{name}' {state}")));
-            }
-            (target, _) => target.clone(),
-        };
         let database = from
             .database
             .as_ref()
-            .or(backup.map(|it| &it.spec.database));
-        let database = database.unwrap_or(&restore.database);
+            .or(backup.and_then(|backup| backup.spec.database.as_ref()));
+        let database = database.unwrap_or(&restore.subject);
         let present = observed
             .database(database)
             .filter(|it| Agent::of(&it.spec) == Some(agent))
@@ -100,12 +132,7 @@ impl<'a> Origin<'a> {
         let store = store.or(present.as_ref()).cloned().ok_or_else(|| {
             let detail =
                 format!("no database '{database}' of the same engine with `backup` exists");
-            identity.cause(Reason::DependencyMissing, detail).with_fix(
-                Fix::outside(
-                    "create a Restore that names the store of the backups in `from.store`",
-                )
-                .with_field("spec.from.store"),
-            )
+            restore.without_store(detail)
         })?;
         // The server of a database does not serve a bucket that another one has written.
         let names_bucket = from.store.as_ref().is_some_and(|store| store.s3.is_some());
@@ -134,7 +161,7 @@ impl<'a> Origin<'a> {
     pub(super) fn flows(&self) -> Vec<Flow> {
         let (identity, job) = (
             &self.restore.identity,
-            &flows::restore_jobs(&self.restore.database),
+            &flows::restore_jobs(&self.restore.subject),
         );
         let (server, mut all) = if self.has_own_server {
             let server = Pods::of(Kind::Restore, &identity.name);
@@ -149,7 +176,9 @@ impl<'a> Origin<'a> {
         };
         match self.agent {
             Agent::Postgres => all.push(flow(job, &server, [BACKUP_PORT, HEALTH_PORT])),
-            Agent::MongoDb => all.extend(flows::to_store(job, &self.store, &identity.namespace)),
+            Agent::MongoDb | Agent::Volume => {
+                all.extend(flows::to_store(job, &self.store, &identity.namespace));
+            }
         }
         all
     }
@@ -183,7 +212,7 @@ impl<'a> Origin<'a> {
         }
         let (owner, spec) = (&self.restore.identity, &self.destination.spec);
         let keys = Keys::of(owner, self.keys(), observed);
-        let images = &self.restore.images;
+        let images = &self.restore.settings.images;
         // The image of the Job, because both sides of pgBackRest must have the same version.
         let of_postgres = spec
             .postgres
@@ -211,15 +240,15 @@ impl<'a> Origin<'a> {
             id: identity.uid.clone(),
             restore: Some(restore_key(
                 &identity.namespace,
-                &restore.database,
+                &restore.subject,
                 &identity.name,
             )),
             target: self.target.clone(),
         };
         Some(AgentsSource {
-            nodes: Vec::new(),
-            store: Some(identity.host(&self.server().name, &restore.cluster_domain)),
+            store: Some(identity.host(&self.server().name, &restore.settings.cluster_domain)),
             search: Some((search, Keys::agent_password(&self.keys(), observed)?)),
+            ..AgentsSource::default()
         })
     }
 }

@@ -7,38 +7,39 @@ use orlop_crds::{
     restore::{RestoreOrigin, RestoreTarget},
 };
 
-use crate::{Images, Invalid, Settings, tier::Tier};
+use crate::{Invalid, Settings, tier::Tier};
 
 /// A validated Restore.
 #[derive(Clone, Debug)]
 pub struct ValidatedRestore {
     pub(super) identity: Tier,
-    /// Name of the DatabaseTier whose data is replaced.
-    pub(super) database: String,
+    /// Name of the DatabaseTier whose data is replaced, or that of the volume.
+    pub(super) subject: String,
+    pub(super) is_volume: bool,
     pub(super) from: RestoreOrigin,
     /// A backup is the name of a Backup or a label.
     pub(super) target: Target,
     pub(super) is_confirmed: bool,
-    pub(super) images: Images,
-    pub(super) cluster_domain: String,
+    pub(super) settings: Settings,
     pub(super) recorded: RestoreStatus,
 }
 
 pub(super) fn validate(object: &Restore, settings: &Settings) -> Result<ValidatedRestore, Invalid> {
     let RestoreSpec {
-        database,
+        database: _,
+        volume,
         from,
         to,
         confirmed,
     } = &object.spec;
     Ok(ValidatedRestore {
         identity: Tier::new("Restore", &object.metadata, DeletionPolicy::Delete)?,
-        database: database.clone(),
+        subject: object.spec.subject().to_owned(),
+        is_volume: volume.is_some(),
         from: from.clone().unwrap_or_default(),
         target: to.as_ref().map_or(Ok(Target::Latest), target)?,
         is_confirmed: *confirmed,
-        images: settings.images.clone(),
-        cluster_domain: settings.cluster_domain.clone(),
+        settings: settings.clone(),
         recorded: object.status.clone().unwrap_or_default(),
     })
 }

@@ -47,7 +47,7 @@ pub(super) fn volume_name(claim: &str) -> String {
 
 /// The shared claim that keeps the pods of a program on one node, if it has one.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct OneNode(Option<String>);
+pub(crate) struct OneNode(pub(crate) Option<String>);
 
 impl OneNode {
     /// A claim that does not exist yet counts as one for one node, which works with any access mode.

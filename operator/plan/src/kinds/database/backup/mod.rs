@@ -1,9 +1,9 @@
-//! Backups and restores, as far as both engines share them. This file has the objects that protect a
+//! Backups and restores, as far as both engines and shared volumes have them in common. This file has the objects that protect a
 //! database: its backup server, that server's volume, and the drill.
 
 pub(crate) mod flows;
-pub(super) mod protection;
-pub(super) mod restores;
+pub(crate) mod protection;
+pub(crate) mod restores;
 pub(crate) mod server;
 mod validate;
 
@@ -13,59 +13,80 @@ use k8s_openapi::api::{
     batch::v1::{CronJob, CronJobSpec, Job, JobTemplateSpec},
     core::v1::{PersistentVolumeClaim, PodTemplateSpec},
 };
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, ObjectMeta};
 use orlop_contract::backup::Protected;
 use orlop_crds::{
-    DatabaseTierStatus, Fix, Quantity, Reason, RootCause, pod::PodOptions, quantity::Amount,
+    CommonStatus as _, ConditionType, DatabaseTierStatus, Fix, Quantity, Reason, RootCause,
+    database_tier::BackupsStatus, pod::PodOptions, quantity::Amount,
 };
 
 use self::server::{Means, Server};
-pub(super) use self::validate::{ValidatedBackups, validate};
+pub(crate) use self::validate::{ValidatedBackups, validate};
 use super::{
     agent::{self, Agent},
     keys::Keys,
 };
 use crate::{
     Kind, ObjectName, Observed,
-    kube::{labels, metadata},
+    kube::labels,
     program::job,
-    tier::{Storage, Tier, Volumes, is_waiting},
+    tier::{Storage, Tier, is_waiting},
 };
 
 /// Role of a drill's Job and pod.
-pub(super) const DRILL: &str = "drill";
+pub(crate) const DRILL: &str = "drill";
 /// A restart of the backup server ends one attempt.
 const DRILL_ATTEMPTS: i32 = 2;
 /// Default size of the store in volumes of a node: two complete backups, and the log.
 const STORE_FACTOR: u32 = 3;
 
 #[derive(Clone, Copy)]
-pub(super) struct Backups<'a> {
-    pub(super) agent: Agent,
-    pub(super) tier: &'a Tier,
-    pub(super) declared: &'a ValidatedBackups,
-    pub(super) pods: &'a PodOptions,
-    /// The volumes of the nodes.
-    pub(super) volumes: &'a Volumes,
+pub(crate) struct Backups<'a> {
+    pub(crate) agent: Agent,
+    pub(crate) tier: &'a Tier,
+    pub(crate) declared: &'a ValidatedBackups,
+    pub(crate) pods: &'a PodOptions,
+    /// Name of the database, or of the claim of a shared volume.
+    pub(crate) name: &'a str,
+    /// Size and storage class of a volume with the data.
+    pub(crate) storage: (&'a Quantity, Option<&'a String>),
     /// Number of the nodes with different data: 1, or the number of shards.
-    pub(super) shards: u8,
-    pub(super) recorded: &'a DatabaseTierStatus,
-    pub(super) observed: &'a Observed,
+    pub(crate) shards: u8,
+    pub(crate) recorded: Recorded<'a>,
+    pub(crate) observed: &'a Observed,
+}
+
+/// What the status says about the backups.
+#[derive(Clone, Copy)]
+pub(crate) struct Recorded<'a> {
+    pub(crate) backup: Option<&'a BackupsStatus>,
+    pub(crate) cause: Option<&'a RootCause>,
+    pub(crate) condition: Option<&'a Condition>,
+}
+
+impl<'a> From<&'a DatabaseTierStatus> for Recorded<'a> {
+    fn from(status: &'a DatabaseTierStatus) -> Self {
+        Self {
+            backup: status.backup.as_ref(),
+            cause: status.protection_cause.as_ref(),
+            condition: status.condition(ConditionType::DataProtected),
+        }
+    }
 }
 
 impl<'a> Backups<'a> {
-    pub(super) fn server(self) -> Server<'a> {
+    pub(crate) fn server(self) -> Server<'a> {
         Server {
             agent: self.agent,
             owner: self.tier,
-            name: self.agent.server(&self.tier.name),
+            name: self.agent.server(self.name),
             store: &self.declared.store,
-            database: &self.tier.name,
+            database: self.name,
         }
     }
 
     /// What its server runs with. It reaches a PostgreSQL at `primary_host`, and a MongoDB at `members`.
-    pub(super) fn means(
+    pub(crate) fn means(
         self,
         image: &'a str,
         keys: &'a Keys,
@@ -73,7 +94,7 @@ impl<'a> Backups<'a> {
         members: Vec<String>,
     ) -> Means<'a> {
         let protected = Protected {
-            database: format!("{}/{}", self.tier.namespace, self.tier.name),
+            database: format!("{}/{}", self.tier.namespace, self.name),
             primary_host,
             members,
             schedule: self.declared.schedule.clone(),
@@ -90,17 +111,16 @@ impl<'a> Backups<'a> {
     }
 
     /// Name of the claim, if the store is a volume.
-    pub(super) fn claim_name(self) -> Option<ObjectName> {
+    pub(crate) fn claim_name(self) -> Option<ObjectName> {
         let name = ObjectName::new(Kind::PersistentVolumeClaim, &self.server().name);
         self.declared.store.s3.is_none().then_some(name)
     }
 
     /// It has no owner reference, so the backups outlive the database.
-    pub(super) fn claim(self) -> Option<PersistentVolumeClaim> {
-        let (name, volumes) = (self.claim_name()?.name, self.volumes);
+    pub(crate) fn claim(self) -> Option<PersistentVolumeClaim> {
+        let (name, (size, _)) = (self.claim_name()?.name, self.storage);
         let declared = self.declared.store.volume.clone().unwrap_or_default();
-        let default =
-            Amount::parse(volumes.size().as_str())? * (STORE_FACTOR * u32::from(self.shards));
+        let default = Amount::parse(size.as_str())? * (STORE_FACTOR * u32::from(self.shards));
         let wanted = Storage {
             size: declared
                 .storage
@@ -124,7 +144,7 @@ impl<'a> Backups<'a> {
     fn class(&self) -> Option<&String> {
         let declared = self.declared.store.volume.as_ref();
         let own = declared.and_then(|volume| volume.storage_class_name.as_ref());
-        own.or(self.volumes.class())
+        own.or(self.storage.1)
     }
 
     /// Gives the fix for a claim that waits with another class than the spec has by now.
@@ -155,7 +175,7 @@ impl<'a> Backups<'a> {
     }
 
     /// The CronJob of the drill, if one is declared. `pod` makes its pod for the declared query.
-    pub(super) fn drill(
+    pub(crate) fn drill(
         self,
         pod: impl FnOnce(Option<&str>) -> PodTemplateSpec,
     ) -> Option<CronJob> {
@@ -163,7 +183,7 @@ impl<'a> Backups<'a> {
         let mut template = pod(drill.query.as_deref());
         agent::add_label(&mut template, labels::ROLE, DRILL);
         Some(CronJob {
-            metadata: self.tier.metadata(self.agent.drill(&self.tier.name)),
+            metadata: self.tier.metadata(self.agent.drill(self.name)),
             spec: CronJobSpec {
                 schedule: drill.schedule.clone(),
                 time_zone: Some("Etc/UTC".to_owned()),
@@ -186,9 +206,9 @@ impl<'a> Backups<'a> {
     }
 
     /// The Jobs of the drill, which its CronJob deletes.
-    pub(super) fn drills(self) -> impl Iterator<Item = &'a Job> {
+    pub(crate) fn drills(self) -> impl Iterator<Item = &'a Job> {
         let jobs = self.observed.jobs();
         let jobs = jobs.filter(move |_| self.declared.drill.is_some());
-        jobs.filter(|job| metadata::label(&job.metadata, labels::ROLE) == Some(DRILL))
+        jobs.filter(move |job| self.server().has_role(&job.metadata, DRILL))
     }
 }

@@ -7,13 +7,12 @@ use orlop_contract::{
     postgres::{NodeState, Role},
 };
 use orlop_crds::{
-    CommonStatus as _, ConditionType, DatabaseTierStatus, Fix, Reason, RootCause,
-    database_tier::BackupsStatus,
+    ConditionType, DatabaseTierStatus, Fix, Reason, RootCause, database_tier::BackupsStatus,
 };
 
 use super::Backups;
 use crate::{
-    ConditionUpdate, Kind, ObjectName,
+    ConditionUpdate,
     diagnosis::{self, Cause},
     engine::remedy,
     kinds::database::agent::Agent,
@@ -50,19 +49,20 @@ impl<'a> Protection<'a> {
         }
     }
 
-    fn status(&self) -> Option<BackupsStatus> {
-        let recorded = &self.backups.recorded.backup;
+    pub(crate) fn status(&self) -> Option<BackupsStatus> {
+        let recorded = self.backups.recorded.backup;
         let Some(store) = self.store else {
-            return recorded.clone();
+            return recorded.cloned();
         };
         // A store that cannot be read may still have what it had.
         let Some(last) = store.backups.last() else {
-            return recorded.clone().filter(|_| store.problem.is_some());
+            return recorded.cloned().filter(|_| store.problem.is_some());
         };
         let is_archived = |node: &NodeState| node.has_archive && !node.is_archive_late;
         let follows = match self.backups.agent {
             Agent::Postgres => self.primary.is_some_and(is_archived),
             Agent::MongoDb => store.archive_failure.is_none(),
+            Agent::Volume => false,
         };
         let follows = follows && store.problem.is_none() && !store.awaits_backup;
         Some(BackupsStatus {
@@ -80,10 +80,11 @@ impl<'a> Protection<'a> {
     }
 
     /// Why the data is not protected.
-    fn cause(&self) -> Option<RootCause> {
+    pub(crate) fn cause(&self) -> Option<RootCause> {
         let Backups {
             agent,
             tier,
+            name,
             recorded,
             observed,
             ..
@@ -96,36 +97,35 @@ impl<'a> Protection<'a> {
                 let message = "the backup server has not read the store yet".to_owned();
                 server.cause(Reason::Starting, message)
             }
-            (None, None) => return recorded.protection_cause.clone(),
+            (None, None) => return recorded.cause.cloned(),
         };
-        let (database, blamed) = (
-            ObjectName::new(Kind::DatabaseTier, &tier.name),
-            cause.object.clone(),
-        );
+        let (database, blamed) = (format!("{}/{}", tier.kind, tier.name), cause.object.clone());
         remedy::complete(&mut cause, &database, |setting| {
-            agent.field(&tier.name, setting, &blamed)
+            agent.field(name, setting, &blamed)
         });
         Some(cause)
     }
 
     /// The condition for the result of [`Self::cause`].
-    fn condition(&self, cause: Option<&RootCause>) -> Option<ConditionUpdate> {
+    pub(crate) fn condition(&self, cause: Option<&RootCause>) -> Option<ConditionUpdate> {
         let kind = ConditionType::DataProtected;
         if cause.is_none() && !self.is_polled {
-            return ConditionUpdate::unchanged(self.backups.recorded.condition(kind)?, kind);
+            return ConditionUpdate::unchanged(self.backups.recorded.condition?, kind);
         }
         let is_nearly_full = self.store.is_some_and(|it| it.space == Space::NearlyFull);
-        let protected = if is_nearly_full {
-            "a restore can reach the present state; the volume of the backups is nearly full, so \
-             raise `backup.store.volume.storage`"
-        } else {
-            "a restore can reach the present state"
-        };
+        let mut protected = match self.backups.agent {
+            Agent::Postgres | Agent::MongoDb => "a restore can reach the present state",
+            Agent::Volume => "a restore can reach the last backup of the files",
+        }
+        .to_owned();
+        if is_nearly_full {
+            protected += "; the volume of the backups is nearly full, so raise `backup.store.volume.storage`";
+        }
         Some(ConditionUpdate {
             kind,
             status: cause.is_none(),
             reason: cause.map_or(Reason::Available, |cause| cause.reason),
-            message: cause.map_or_else(|| protected.to_owned(), RootCause::to_string),
+            message: cause.map_or(protected, RootCause::to_string),
         })
     }
 
@@ -133,6 +133,20 @@ impl<'a> Protection<'a> {
         let server = self.backups.server();
         if let Some(problem) = &store.problem {
             return Some(server.problem(problem));
+        }
+        let claim = self
+            .backups
+            .claim_name()
+            .and_then(|claim| self.backups.observed.claim(&claim.name));
+        if claim.is_some_and(|claim| claim.metadata.deletion_timestamp.is_some()) {
+            let message =
+                "the claim of the backups is being deleted, and they end with this pod".to_owned();
+            let fix = "give its PersistentVolume the reclaim policy Retain if you need them, and delete the pod for a new store";
+            return Some(
+                server
+                    .cause(Reason::BackupFailed, message)
+                    .with_fix(Fix::outside(fix)),
+            );
         }
         if store.space == Space::Full {
             let message = "the volume of the backups is full".to_owned();

@@ -19,7 +19,7 @@ pub(crate) const HAS_RUN: &str = "a Restore of this name has run before";
 /// Failure of a Restore that no longer exists.
 pub(crate) const DELETED: &str = "the Restore was deleted";
 
-fn phase(restore: &Restore) -> Option<RestorePhase> {
+pub(crate) fn phase(restore: &Restore) -> Option<RestorePhase> {
     restore.status.as_ref()?.phase
 }
 
@@ -96,10 +96,14 @@ pub(crate) fn is_confirmed(name: &str, observed: &Observed) -> bool {
     })
 }
 
-/// Why a new database does not start.
+/// Why a new database does not start, or the programs of a new volume.
 pub(crate) fn held(tier: &Tier, restore: &Restore) -> RootCause {
     let name = restore.metadata.name.as_deref().unwrap_or_default();
-    let detail = "the new database waits for this Restore";
+    let detail = if restore.spec.volume.is_some() {
+        "the volume waits for the files of this Restore"
+    } else {
+        "the new database waits for this Restore"
+    };
     let reason = match phase(restore) {
         Some(RestorePhase::Refused) => Reason::RestoreRefused,
         Some(RestorePhase::Failed) => Reason::RestoreFailed,

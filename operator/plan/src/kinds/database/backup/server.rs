@@ -5,9 +5,9 @@ use jiff::Timestamp;
 use k8s_openapi::{
     api::{
         apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy},
-        core::v1::{Affinity, PodAffinity, Volume, WeightedPodAffinityTerm},
+        core::v1::{Affinity, PodAffinity, Service, Volume, WeightedPodAffinityTerm},
     },
-    apimachinery::pkg::apis::meta::v1::LabelSelector,
+    apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta},
 };
 use orlop_contract::backup::{
     Bucket, ENCRYPTION_DIR, KEYS_DIR, PASSPHRASE, Protected, S3_DIR, S3_KEY, S3_KEY_ID, STORE_DIR,
@@ -41,7 +41,7 @@ pub(crate) struct Server<'a> {
     /// Name of the Deployment and of the Service.
     pub(crate) name: String,
     pub(crate) store: &'a Store,
-    /// Name of the DatabaseTier that writes to the store.
+    /// Name of the DatabaseTier that writes to the store, or of the claim of a shared volume.
     pub(crate) database: &'a str,
 }
 
@@ -96,7 +96,7 @@ impl Server<'_> {
     pub(crate) fn objects(&self, means: Means<'_>, observed: &Observed) -> [Object; 2] {
         let ports: &[_] = match self.agent {
             Agent::Postgres => &[agent::HEALTH, agent::BACKUP],
-            Agent::MongoDb => &[agent::HEALTH],
+            Agent::MongoDb | Agent::Volume => &[agent::HEALTH],
         };
         let (owner, config) = (self.owner, self.config(means.protects));
         let content = |secret: Needed<'_>| observed.secret(secret.name).map(|it| &it.data);
@@ -113,7 +113,7 @@ impl Server<'_> {
         let mut pod = DataNodes {
             ports: agent::ports(ports),
             readiness: Some(agent::readiness()),
-            affinity: self.store.s3.is_none().then(|| self.beside_volume()),
+            affinity: self.beside_store(),
             config: means.keys.fingerprint(&json!(contents)),
             ..agent::base(means.image, means.pods, means.resources.or(Some(&default)))
         };
@@ -130,10 +130,10 @@ impl Server<'_> {
             .run(pod, "store", &json!(config))
             .pod(owner, volume);
         agent::add_label(&mut template, labels::ROLE, ROLE);
-        if self.agent == Agent::MongoDb {
+        if self.agent != Agent::Postgres {
             agent::add_label(&mut template, labels::BACKUP_SERVER, &self.name);
         }
-        let service = service(owner, self.name.clone(), Some(ROLE), ports);
+        let service = self.service(ports);
         let deployment = Deployment {
             metadata: owner.metadata(self.name.clone()),
             spec: Some(DeploymentSpec {
@@ -154,6 +154,33 @@ impl Server<'_> {
             status: None,
         };
         [service.into(), deployment.into()]
+    }
+
+    fn service(&self, ports: &[(&str, u16)]) -> Service {
+        let mut service = service(self.owner, self.name.clone(), Some(ROLE), ports);
+        let selector = service
+            .spec
+            .get_or_insert_default()
+            .selector
+            .get_or_insert_default();
+        selector.extend(
+            self.component()
+                .map(|name| (labels::NAME.to_owned(), name.to_owned())),
+        );
+        service
+    }
+
+    /// An application has a server for each volume, and their components tell them apart.
+    fn component(&self) -> Option<&str> {
+        (self.agent == Agent::Volume).then_some(&self.owner.component)
+    }
+
+    /// Whether an object of the owner has this role for the store of this server.
+    pub(super) fn has_role(&self, object: &ObjectMeta, role: &str) -> bool {
+        metadata::label(object, labels::ROLE) == Some(role)
+            && self
+                .component()
+                .is_none_or(|name| metadata::label(object, labels::NAME) == Some(name))
     }
 
     pub(crate) fn config(&self, protects: Option<Protected>) -> StoreConfig {
@@ -195,26 +222,32 @@ impl Server<'_> {
         }
     }
 
-    /// Only the pods of one node can share the volume.
-    fn beside_volume(&self) -> Affinity {
-        let selector = [(labels::OWNER_NAME, self.database), (labels::ROLE, ROLE)];
+    /// Only the pods of one node can share the volume of a store. `None` for a bucket.
+    pub(crate) fn beside_store(&self) -> Option<Affinity> {
+        let server = self.agent.server(self.database);
+        let label = if self.agent == Agent::Volume {
+            (labels::BACKUP_SERVER, &*server)
+        } else {
+            (labels::OWNER_NAME, self.database)
+        };
+        let selector = [label, (labels::ROLE, ROLE)];
         let term = WeightedPodAffinityTerm {
             weight: 100,
             pod_affinity_term: agent::node_of(&selector),
         };
-        Affinity {
+        self.store.s3.is_none().then(|| Affinity {
             pod_affinity: Some(PodAffinity {
                 preferred_during_scheduling_ignored_during_execution: Some(vec![term]),
                 required_during_scheduling_ignored_during_execution: None,
             }),
             ..Affinity::default()
-        }
+        })
     }
 
-    /// Why the server does not run.
-    pub(crate) fn absence(&self, observed: &Observed, now: Timestamp) -> Option<RootCause> {
+    /// A Secret of the store that is missing or incomplete.
+    pub(crate) fn lack(&self, observed: &Observed) -> Option<RootCause> {
         let component = &self.owner.component;
-        let lack = needed(self.store).find_map(|secret| {
+        needed(self.store).find_map(|secret| {
             let message = credentials::lack(secret.name, secret.keys, observed)?;
             let name = ObjectName::new(Kind::Secret, secret.name);
             let reason = Reason::ConfigMissing;
@@ -222,9 +255,16 @@ impl Server<'_> {
                 .with_field("store")
                 .with_value(secret.name);
             Some(RootCause::new(reason, component, &name, message).with_fix(fix))
-        });
-        let pods = observed.pods.iter();
-        let pods = pods.filter(|pod| metadata::label(&pod.metadata, labels::ROLE) == Some(ROLE));
+        })
+    }
+
+    /// Why the server does not run.
+    pub(crate) fn absence(&self, observed: &Observed, now: Timestamp) -> Option<RootCause> {
+        let (component, lack) = (&self.owner.component, self.lack(observed));
+        let pods = observed
+            .pods
+            .iter()
+            .filter(|pod| self.has_role(&pod.metadata, ROLE));
         let pods: Vec<_> = pods.collect();
         if lack.is_some() || pods.iter().any(|pod| pod_status::is_ready(pod)) {
             return lack;
@@ -245,6 +285,7 @@ impl Server<'_> {
     }
 
     pub(crate) fn problem(&self, problem: &StoreProblem) -> RootCause {
+        let (noun, verb) = self.agent.words();
         let (reason, message, fix) = match problem {
             StoreProblem::Refused(cause) => (
                 Reason::CredentialsRefused,
@@ -259,17 +300,20 @@ impl Server<'_> {
             ),
             StoreProblem::OtherTier(other) => (
                 Reason::DataConflict,
-                format!("the store has the backups of the database '{other}'"),
-                Fix::change("path", "give each database its own `backup.store.s3.path`"),
+                format!("the store has the backups of the {noun} '{other}'"),
+                Fix::change(
+                    "path",
+                    format!("give each {noun} its own `backup.store.s3.path`"),
+                ),
             ),
             StoreProblem::EarlierDatabase => (
                 Reason::DataConflict,
-                "the store has the backups of an earlier database of this name".to_owned(),
+                format!("the store has the backups of an earlier {noun} of this name"),
                 Fix::run(
-                    [format!("orlop db restore {} --yes", self.database)],
+                    [format!("orlop {verb} restore {} --yes", self.database)],
                     format!(
-                        "bring that data back with `orlop db restore {}`, which sets the present data aside, or \
-                         give this database an empty store",
+                        "bring that data back with `orlop {verb} restore {}`, which sets the present data aside, or \
+                         give this {noun} an empty store",
                         self.database
                     ),
                 ),
@@ -279,7 +323,7 @@ impl Server<'_> {
     }
 }
 
-fn default_resources() -> Resources {
+pub(crate) fn default_resources() -> Resources {
     let amount = |text| Some(Quantity::new(text));
     Resources {
         requests: Some(Amounts {

@@ -40,9 +40,10 @@ impl ValidatedMongoDb {
             tier: &self.nodes.tier,
             declared: self.backup.as_ref()?,
             pods: &self.nodes.pods,
-            volumes: &self.nodes.volumes,
+            name: &self.nodes.tier.name,
+            storage: (self.nodes.volumes.size(), self.nodes.volumes.class()),
             shards: self.shards.unwrap_or(1),
-            recorded: &self.recorded,
+            recorded: (&self.recorded).into(),
             observed,
         })
     }
@@ -108,7 +109,7 @@ pub(super) fn reader_pod(
     let mut pod = agent::base(&mongodb.agent_image, &mongodb.nodes.pods, Some(&resources));
     let volume = server.mount_store(&mut pod);
     pod.mounted
-        .push(Mounted::secret(keys_name(tier), MEMBER_KEYS_DIR));
+        .push(Mounted::secret(keys_name(&tier.name), MEMBER_KEYS_DIR));
     pod.affinity = server
         .store
         .s3

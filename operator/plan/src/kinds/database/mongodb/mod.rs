@@ -75,8 +75,9 @@ struct Pass<'a> {
 }
 
 /// Name of the Secret with the certificate of the nodes.
-fn keys_name(tier: &Tier) -> String {
-    tier.object_name("mongo-keys")
+#[must_use]
+pub fn keys_name(tier: &str) -> String {
+    format!("{tier}-mongo-keys")
 }
 
 impl ValidatedMongoDb {
@@ -90,7 +91,10 @@ impl ValidatedMongoDb {
                 .is_some();
         let own = has_server.then(|| Agent::MongoDb.keys(&tier.name));
         let of_store = self.backup.iter().flat_map(|it| server::secrets(&it.store));
-        let secrets = [keys_name(tier)].into_iter().chain(own).chain(of_store);
+        let secrets = [keys_name(&tier.name)]
+            .into_iter()
+            .chain(own)
+            .chain(of_store);
         [ObjectName::secrets(secrets), self.claims(observed)].concat()
     }
 
@@ -121,7 +125,7 @@ impl ValidatedMongoDb {
         Needs {
             certificate: Keys::missing_certificate(
                 tier,
-                &keys_name(tier),
+                &keys_name(&tier.name),
                 &[nodes],
                 domain,
                 observed,
@@ -132,7 +136,8 @@ impl ValidatedMongoDb {
 
     /// `None` until the certificate is stored: before that, each pass generates another one.
     fn source(&self, observed: &Observed) -> Option<MongoDbSource> {
-        let (authority, identity) = Keys::stored_identity(&keys_name(&self.nodes.tier), observed)?;
+        let (authority, identity) =
+            Keys::stored_identity(&keys_name(&self.nodes.tier.name), observed)?;
         let addresses = |part| {
             let nodes = layout::nodes(&self.nodes, part);
             (0..layout::existing(&nodes, observed)).map(move |index| {
@@ -172,7 +177,7 @@ impl<'a> Pass<'a> {
         now: Timestamp,
     ) -> Self {
         let tier = &mongodb.nodes.tier;
-        let keys = Keys::with_identity(keys_name(tier), observed);
+        let keys = Keys::with_identity(keys_name(&tier.name), observed);
         let sets = |base: &Nodes| layout::sets(mongodb, base, reading, observed);
         let stateful_sets =
             |base: &Nodes| build::stateful_sets(&sets(base), &keys, mongodb.is_closed, observed);

@@ -167,6 +167,7 @@ impl<'a> Builder<'a> {
             parameters: postgres.parameters.clone(),
             extensions: postgres.extensions.clone(),
             locale: postgres.locale.clone(),
+            privileges: postgres.privileges.iter().copied().collect(),
             backup_host: postgres.backup.as_ref().map(|_| pass.host(&names.backup())),
             pool_size: postgres.pool_size,
             patroni: self.layout.has_patroni.then(|| Patroni {

@@ -64,7 +64,7 @@ pub(super) fn needs(pass: Pass<'_>) -> Needs {
     let agents = runner::agent_image(pass).map(|_| AgentsSource {
         nodes: pass.with_pods().filter_map(address).collect(),
         store: pass.backups().map(|_| pass.host(&names.backup())),
-        search: None,
+        ..AgentsSource::default()
     });
     Needs {
         certificate: Keys::missing_certificate(

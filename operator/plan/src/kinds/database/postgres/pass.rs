@@ -48,9 +48,10 @@ impl<'a> Pass<'a> {
             tier: self.tier,
             declared: self.postgres.backup.as_ref()?,
             pods: &self.postgres.pods,
-            volumes: &self.postgres.volumes,
+            name: &self.tier.name,
+            storage: (self.postgres.volumes.size(), self.postgres.volumes.class()),
             shards: 1,
-            recorded: &self.postgres.recorded,
+            recorded: (&self.postgres.recorded).into(),
             observed: self.observed,
         })
     }

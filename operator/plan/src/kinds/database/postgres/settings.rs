@@ -104,6 +104,12 @@ pub(super) fn files(
         settings += &of_agent(storage);
         access += &for_standbys();
     }
+    if !postgres.privileges.is_empty() {
+        // Further roles and databases have names that only the clients know.
+        access = format!(
+            "{access}host all postgres,{REPLICATION_USER} all reject\nhost all all all scram-sha-256\n"
+        );
+    }
     BTreeMap::from([
         ("postgresql.conf".to_owned(), settings),
         ("pg_hba.conf".to_owned(), access),

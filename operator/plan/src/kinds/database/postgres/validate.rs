@@ -1,8 +1,8 @@
 //! Validation of `spec.postgres`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use orlop_contract::postgres::Locale;
+use orlop_contract::postgres::{Locale, Privilege};
 use orlop_crds::{
     DatabaseTier, DatabaseTierStatus, Quantity,
     database_tier::{ParameterValue, Pooler, Postgres, PostgresVersion, Primary},
@@ -55,6 +55,7 @@ pub(crate) struct ValidatedPostgres {
     /// With names in lowercase.
     pub(super) parameters: BTreeMap<String, String>,
     pub(super) extensions: Vec<String>,
+    pub(super) privileges: BTreeSet<Privilege>,
     pub(super) pool_size: Option<u16>,
     pub(super) backup: Option<ValidatedBackups>,
     /// Value of the annotation that asks for a switchover.
@@ -71,6 +72,7 @@ impl ValidatedPostgres {
             || self.locale.is_some()
             || !self.parameters.is_empty()
             || !self.extensions.is_empty()
+            || !self.privileges.is_empty()
             || self.pool_size.is_some()
             || self.backup.is_some()
     }
@@ -100,21 +102,13 @@ pub(crate) fn validate(
         resources,
         parameters: declared_parameters,
         extensions,
+        privileges,
         pooler,
     } = declared;
     let recorded = object.status.clone().unwrap_or_default();
     // Values of the existing database. They stay when the defaults change.
     let fixed = recorded.effective.as_ref();
-    let version = match (version, fixed.and_then(|it| it.version)) {
-        (Some(version), Some(fixed)) if *version != fixed => {
-            let fixed = fixed.as_str();
-            let message =
-                format!("must stay '{fixed}': it cannot be changed once the database exists");
-            return Err(Invalid::new("spec.postgres.version", message));
-        }
-        (_, Some(fixed)) => fixed,
-        (_, None) => declared.version(),
-    };
+    let version = version_in_use(*version, fixed.and_then(|effective| effective.version))?;
     let volumes = Volumes::new(
         storage.as_ref(),
         &Quantity::new(Postgres::DEFAULT_STORAGE),
@@ -146,6 +140,7 @@ pub(crate) fn validate(
             .map(parameter)
             .collect::<Result<_, _>>()?,
         extensions: extensions.clone(),
+        privileges: privileges.iter().copied().collect(),
         pool_size: pool_size.transpose()?,
         backup: object
             .spec
@@ -160,10 +155,25 @@ pub(crate) fn validate(
     };
     if postgres.needs_agent() && image.as_deref().is_some_and(is_official) {
         let message = "must not be the official image with `standbys`, `locale`, `parameters`, \
-                       `extensions`, `pooler` or `backup`, which need programs that only Orlop's image has";
+                       `extensions`, `privileges`, `pooler` or `backup`, which need programs that only Orlop's image has";
         return Err(Invalid::new("spec.postgres.image", message));
     }
     Ok(postgres)
+}
+
+fn version_in_use(
+    declared: Option<PostgresVersion>,
+    existing: Option<PostgresVersion>,
+) -> Result<PostgresVersion, Invalid> {
+    let version = existing.or(declared).unwrap_or_default();
+    if declared.is_some_and(|declared| declared != version) {
+        let message = format!(
+            "must stay '{}': it cannot be changed once the database exists",
+            version.as_str()
+        );
+        return Err(Invalid::new("spec.postgres.version", message));
+    }
+    Ok(version)
 }
 
 /// An image with the same name in another registry may be built on Orlop's.

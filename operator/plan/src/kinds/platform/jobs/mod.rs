@@ -29,6 +29,7 @@ use super::validate::ValidatedPlatform;
 use crate::{
     Kind, Object, ObjectName, Observed,
     engine::soon,
+    kinds::database::backup::DRILL,
     kube::{
         labels,
         metadata::{annotation, label},
@@ -90,9 +91,14 @@ impl<'a> Jobs<'a> {
             Object::CronJob(cron_job) => Some(&**cron_job),
             _ => None,
         });
-        cron_jobs.filter(|cron_job| {
+        // The drill of a volume is no job of the application.
+        let runs = self
+            .in_progress
+            .iter()
+            .filter(|job| label(&job.metadata, labels::ROLE) != Some(DRILL));
+        cron_jobs.filter(move |cron_job| {
             let declared = self.declared_job(&cron_job.metadata);
-            let mut owners = self.in_progress.iter().filter_map(|it| cron_job_of(it));
+            let mut owners = runs.clone().filter_map(|job| cron_job_of(job));
             declared.is_none_or(|runs| runs.job.declared.schedule.is_none())
                 && owners.any(|owner| Some(owner) == cron_job.metadata.name.as_deref())
         })

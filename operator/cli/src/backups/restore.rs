@@ -1,39 +1,41 @@
-//! `orlop db restore`.
+//! `orlop db restore` and `orlop volume restore`.
 
 use std::{io::IsTerminal as _, time::Duration};
 
 use anyhow::Context as _;
 use jiff::Timestamp;
 use kube::api::{DeleteParams, Preconditions};
-use orlop_contract::postgres::DATA_DIR;
 use orlop_crds::{
-    CommonStatus as _, DatabaseTier, Restore, RestoreSpec,
-    database_tier::{OldData, Postgres},
+    BackupSpec, DatabaseTier, Restore, RestoreSpec,
     restore::{RestoreOrigin, RestorePhase, RestoreTarget},
 };
-use orlop_plan::{DatabaseNames, Images, Settings, labels};
+use orlop_plan::{Images, Kind, Settings, labels};
 use serde_json::json;
 
-use super::{Database, Named, task};
+use super::{Sort, Subject, task};
 use crate::{
     Failure, args,
     cluster::Cluster,
-    output, render,
+    db::old_data::{self, claim_deletion, removed_claim},
+    forward, output, render,
     target::{Target, TargetKind as _},
     terminal::{self, printable},
+    volume::Volume,
 };
 
-pub(super) const HELP: &str = "\
-Without --time, --backup, --point and --undo, the newest state of the backups is restored. The
-database serves no clients meanwhile. The replaced data stays on its volume until --confirm.
+pub(crate) const HELP: &str = "\
+Without --time, --backup, --point and --undo, the newest state of the backups is restored. A
+database serves no clients meanwhile, and the programs of a volume keep running.
+The replaced data stays on its volume until --confirm.
 
 The exit code is 4 if the restore is refused, has failed, or has not ended at --timeout or Ctrl-C.
 A restore that has started by then continues, and one that has not is withdrawn.";
 
 #[derive(clap::Args)]
 pub(crate) struct Args {
-    #[command(flatten)]
-    named: Named,
+    /// Database or volume; also an application or APPLICATION/NAME
+    #[arg(value_name = "NAME")]
+    subject: Option<String>,
     /// Time to reach, with its offset, such as 2026-03-01T14:30:00+01:00
     #[arg(long, group = "state")]
     time: Option<String>,
@@ -49,10 +51,10 @@ pub(crate) struct Args {
     /// Delete the data that this Restore has replaced, and restore nothing
     #[arg(long, value_name = "RESTORE", group = "state", conflicts_with_all = ["from", "name"])]
     confirm: Option<String>,
-    /// DatabaseTier whose backups are read; default: the database itself
-    #[arg(long, value_name = "DATABASE")]
+    /// DatabaseTier or APPLICATION.VOLUME whose backups are read; default: NAME
+    #[arg(long, value_name = "ORIGIN")]
     from: Option<String>,
-    /// Name of the new Restore; default: the database and the time
+    /// Name of the new Restore; default: NAME and the time
     #[arg(long, value_name = "RESTORE")]
     name: Option<String>,
     /// Restore without a question
@@ -63,46 +65,47 @@ pub(crate) struct Args {
     timeout: Duration,
 }
 
-pub(super) async fn run(args: &Args, cluster: &Cluster) -> Result<(), Failure> {
+pub(crate) async fn run(args: &Args, sort: Sort, cluster: &Cluster) -> Result<(), Failure> {
     if let Some(name) = &args.confirm {
-        return confirm(name, &args.named, cluster).await;
+        return confirm(name, args, sort, cluster).await;
     }
-    let database = args.named.find(cluster).await?;
-    let default = || task::default_name(database.name(), "restore", Timestamp::now());
+    let subject = sort.find(args.subject.as_deref(), cluster).await?;
+    let default = || task::default_name(subject.name(), "restore", Timestamp::now());
     let name = args.name.clone().unwrap_or_else(default);
-    let restore = Restore::new(&name, args.spec(database.name()));
+    let restore = Restore::new(&name, args.spec(sort, subject.name()));
     validate(&restore, cluster.namespace())?;
     if !args.yes {
         if !std::io::stdin().is_terminal() {
             let message = "`--yes` is required to restore without a terminal";
             return Err(Failure::Unfit(message.to_owned()));
         }
-        if !terminal::is_confirmed(&args.question(&database))? {
+        if !terminal::is_confirmed(&args.question(&subject, cluster.namespace()))? {
             return Ok(());
         }
     }
     let restore = task::create(&restore, cluster).await?;
-    let restore = task::wait(
-        restore,
-        (database.name(), labels::RESTORE_ROLE),
-        args.timeout,
-        cluster,
-    )
-    .await?;
+    let job = match sort {
+        Sort::Database => forward::selector(
+            Kind::DatabaseTier,
+            subject.name(),
+            Some(labels::RESTORE_ROLE),
+        ),
+        Sort::Volume => forward::selector(Kind::Restore, &name, None),
+    };
+    let restore = task::wait(restore, &job, args.timeout, cluster).await?;
     let delete = format!(
         "`kubectl delete restores.orlop.dev {name} -n {}` removes the Restore",
         cluster.namespace()
     );
     let outlook = match restore.status.phase {
         Some(RestorePhase::Succeeded) => {
-            let database = database.next(cluster).await?;
-            return Ok(output::print(&success(&restore, &database))?);
+            return Ok(output::print(&success(&restore, &subject, cluster).await?)?);
         }
         Some(RestorePhase::Refused | RestorePhase::Failed) => {
             format!("the data has not changed; {delete}")
         }
         Some(RestorePhase::Accepted) => {
-            format!("it continues: `{}` shows it", database.command("status"))
+            format!("it continues: `{}` shows it", subject.command("status"))
         }
         None => match withdraw(&restore, cluster).await {
             Ok(()) => "it has not started, and is withdrawn".to_owned(),
@@ -116,9 +119,11 @@ pub(super) async fn run(args: &Args, cluster: &Cluster) -> Result<(), Failure> {
 }
 
 impl Args {
-    fn spec(&self, database: &str) -> RestoreSpec {
+    fn spec(&self, sort: Sort, subject: &str) -> RestoreSpec {
+        let BackupSpec { database, volume } = sort.fields(self.from.as_deref());
         let from = RestoreOrigin {
-            database: self.from.clone(),
+            database,
+            volume,
             store: None,
             old_data: self.undo.clone(),
         };
@@ -127,15 +132,17 @@ impl Args {
             backup: self.backup.clone(),
             point: self.point.clone(),
         };
+        let BackupSpec { database, volume } = sort.fields(Some(subject));
         RestoreSpec {
-            database: database.to_owned(),
+            database,
+            volume,
             from: (from != RestoreOrigin::default()).then_some(from),
             to: (to != RestoreTarget::default()).then_some(to),
             confirmed: false,
         }
     }
 
-    fn question(&self, database: &Database) -> String {
+    fn question(&self, subject: &Subject, namespace: &str) -> String {
         let states = [
             ("the state at", &self.time),
             ("the backup", &self.backup),
@@ -146,11 +153,14 @@ impl Args {
         let state = states.find_map(|(words, value)| Some(format!("{words} {}", value.as_ref()?)));
         let state = state.unwrap_or_else(|| "the newest state in the backups".to_owned());
         let from = self.from.as_ref().map(|name| format!(" of {name}"));
+        let meanwhile = match subject {
+            Subject::Database(_) => "The database serves no clients",
+            Subject::Volume(_) => "The programs keep running",
+        };
         format!(
-            "The database serves no clients during a restore. The replaced data is kept until you \
-             confirm the restore.\nReplace the data of {} in {} by {state}{}?",
-            database.title(),
-            database.report.namespace,
+            "{meanwhile} during a restore. The replaced data is kept until you \
+             confirm the restore.\nReplace the data of {} in {namespace} by {state}{}?",
+            subject.title(),
             from.unwrap_or_default()
         )
     }
@@ -184,66 +194,58 @@ async fn withdraw(restore: &Target<Restore>, cluster: &Cluster) -> anyhow::Resul
     Ok(())
 }
 
-fn success(restore: &Target<Restore>, database: &Database) -> String {
+async fn success(
+    restore: &Target<Restore>,
+    subject: &Subject,
+    cluster: &Cluster,
+) -> anyhow::Result<String> {
     let result = restore.status.result.as_deref();
     let result = printable(result.unwrap_or("the data is restored"));
     let mut lines = vec![format!("{} has succeeded: {result}", restore.title())];
-    let mut old_data = database.status.old_data.iter();
-    if let Some(data) = old_data.find(|data| data.restore == restore.name()) {
+    let choices = match subject {
+        Subject::Database(database) => {
+            let database = database.next(cluster).await?;
+            let data = database
+                .status
+                .old_data
+                .iter()
+                .find(|data| data.restore == restore.name());
+            data.map(|data| old_data::choices(&database, data))
+        }
+        Subject::Volume(_) if restore.status.discarded => None,
+        Subject::Volume(_) => Some(choices(&subject.command("restore"), restore.name(), None)),
+    };
+    if let Some(choices) = choices {
         lines.push("the replaced data stays on the volume".to_owned());
-        lines.extend(choices(database, data).map(|choice| format!("  {choice}")));
+        lines.extend(choices.map(|choice| format!("  {choice}")));
     }
-    lines.join("\n") + "\n"
+    Ok(lines.join("\n") + "\n")
 }
 
-/// What a user can do with data that a Restore has replaced, or that a node has set aside.
-pub(super) fn choices(database: &Database, data: &OldData) -> [String; 2] {
-    let (command, name) = (database.command("restore"), &data.restore);
-    let namespace = &database.report.namespace;
-    let deletion = if let Some(claim) = removed_claim(database, data) {
-        claim_deletion(database, data, &claim)
-    } else if data.is_set_aside() {
-        // It has no Restore that could be confirmed.
-        let pod = DatabaseNames(database.name()).pod(data.node);
-        format!("kubectl exec -n {namespace} {pod} -- rm -r {DATA_DIR}.before.{name}")
-    } else {
-        format!("{command} --confirm {name}")
-    };
+/// What a user can do with replaced data. `deletion` is the way to delete data that `--confirm` does not reach.
+pub(crate) fn choices(command: &str, name: &str, deletion: Option<String>) -> [String; 2] {
+    let deletion = deletion.unwrap_or_else(|| format!("{command} --confirm {name}"));
     [
         format!("to bring it back: {command} --undo {name}"),
         format!("to delete it:     {deletion}"),
     ]
 }
 
-/// The claim with this data, if its standby was removed. No pod can delete the data there.
-pub(super) fn removed_claim(database: &Database, data: &OldData) -> Option<String> {
-    let standbys = database.spec.postgres.as_ref()?.standbys;
-    let is_removed = i32::from(data.node) > standbys.unwrap_or(Postgres::DEFAULT_STANDBYS);
-    is_removed.then(|| DatabaseNames(database.name()).claim(data.node))
-}
-
-/// After an undo, a removed standby is the primary until it has handed over, and its claim has the only copy.
-fn claim_deletion(database: &Database, data: &OldData, claim: &str) -> String {
-    let pod = DatabaseNames(database.name()).pod(data.node);
-    let leads = database
-        .status
-        .primary
-        .as_ref()
-        .is_some_and(|primary| primary.pod == pod);
-    if leads || !database.status.is_ready() {
-        return format!("wait until the database is ready without {pod}");
+async fn confirm(name: &str, args: &Args, sort: Sort, cluster: &Cluster) -> Result<(), Failure> {
+    if matches!(sort, Sort::Volume)
+        && cluster
+            .get(Restore::KIND, name, cluster.namespace())
+            .await?
+            .is_none()
+    {
+        return confirm_deleted(name, args, cluster).await;
     }
-    format!(
-        "kubectl delete pvc -n {} {claim}",
-        database.report.namespace
-    )
-}
-
-async fn confirm(name: &str, named: &Named, cluster: &Cluster) -> Result<(), Failure> {
     let restore = Target::<Restore>::find(Some(name), cluster).await?;
-    let (title, database) = (restore.title(), &restore.spec.database);
-    if named.database.is_some() && named.find(cluster).await?.name() != database {
-        let message = format!("{title} belongs to another database, {database}");
+    let (title, subject) = (restore.title(), restore.spec.subject());
+    if args.subject.is_some()
+        && sort.find(args.subject.as_deref(), cluster).await?.name() != subject
+    {
+        let message = format!("{title} belongs to another {}, {subject}", sort.noun());
         return Err(Failure::Unfit(message));
     }
     if restore.status.phase != Some(RestorePhase::Succeeded) {
@@ -253,7 +255,7 @@ async fn confirm(name: &str, named: &Named, cluster: &Cluster) -> Result<(), Fai
     let databases = cluster.labelled(DatabaseTier::KIND, "").await?;
     let mut databases = databases.iter().filter_map(DatabaseTier::target);
     let deletion = databases
-        .find(|found| found.name() == database)
+        .find(|found| found.name() == subject)
         .and_then(|found| {
             let mut old_data = found.status.old_data.iter();
             let data = old_data.find(|data| data.restore == name)?;
@@ -270,4 +272,29 @@ async fn confirm(name: &str, named: &Named, cluster: &Cluster) -> Result<(), Fai
     let patch = json!({"spec": {"confirmed": true}});
     restore.patch("spec.confirmed", patch, cluster).await?;
     Ok(output::print(&format!("{title} is confirmed: {effect}\n"))?)
+}
+
+/// Creates the Restore again. It has run before, so it only deletes the files that it has replaced.
+async fn confirm_deleted(name: &str, args: &Args, cluster: &Cluster) -> Result<(), Failure> {
+    let volume = Volume::find(args.subject.as_deref(), cluster).await?;
+    if !volume.status.old_data.iter().any(|restore| restore == name) {
+        return Err(Failure::Unfit(format!(
+            "there is no Restore '{name}', and the volume {} reports no files of it",
+            volume.claim
+        )));
+    }
+    let from = RestoreOrigin {
+        old_data: Some(name.to_owned()),
+        ..RestoreOrigin::default()
+    };
+    let spec = RestoreSpec {
+        from: Some(from),
+        confirmed: true,
+        ..args.spec(Sort::Volume, &volume.claim)
+    };
+    let restore = task::create(&Restore::new(name, spec), cluster).await?;
+    Ok(output::print(&format!(
+        "{} is created again and confirmed\n",
+        restore.title()
+    ))?)
 }

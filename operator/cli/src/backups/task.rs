@@ -26,10 +26,10 @@ use crate::{
 const NAME_CHARS_MAX: usize = 52;
 
 /// `shop-db-backup-20260301-133000`. The time makes it new, because a Restore runs once for each name.
-pub(super) fn default_name(database: &str, verb: &str, now: Timestamp) -> String {
+pub(super) fn default_name(subject: &str, verb: &str, now: Timestamp) -> String {
     let end = format!("-{verb}-{}", now.strftime("%Y%m%d-%H%M%S"));
-    let start: String = database.chars().take(NAME_CHARS_MAX - end.len()).collect();
-    start + &end
+    let start: String = subject.chars().take(NAME_CHARS_MAX - end.len()).collect();
+    start.replace('.', "-") + &end
 }
 
 pub(super) async fn create<K: TargetKind + Serialize>(
@@ -54,10 +54,10 @@ pub(super) async fn create<K: TargetKind + Serialize>(
 }
 
 /// Shows the progress. Returns the last state when the object is ready, waiting does not help, the
-/// time is over, or the user presses Ctrl-C. `role` is that of the database's pod that does the work.
+/// time is over, or the user presses Ctrl-C. `selector` finds the pod that does the work.
 pub(super) async fn wait<K: TargetKind>(
     mut task: Target<K>,
-    (database, role): (&str, &str),
+    selector: &str,
     timeout: Duration,
     cluster: &Cluster,
 ) -> anyhow::Result<Target<K>> {
@@ -65,7 +65,7 @@ pub(super) async fn wait<K: TargetKind>(
     let began = Instant::now();
     let (mut progressed, mut shown) = (began, task.report.message.clone());
     let mut interrupt = pin!(ctrl_c());
-    let mut figures = Box::pin(super::progress::show(database, role, cluster));
+    let mut figures = Box::pin(super::progress::show(selector, cluster));
     loop {
         task = tokio::select! {
             never = &mut figures => match never {},

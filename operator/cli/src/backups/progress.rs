@@ -5,7 +5,6 @@ use std::{convert::Infallible, future::pending, time::Duration};
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::{Api, ResourceExt as _, api::LogParams};
-use orlop_plan::Kind;
 use tokio::time::sleep;
 
 use crate::{Failure, cluster::Cluster, forward, terminal::printable};
@@ -15,13 +14,12 @@ const INTERVAL: Duration = Duration::from_secs(5);
 /// A line that is older than this belongs to a step that has ended.
 const AGE_SECS_MAX: i64 = 10;
 
-/// Prints each new line of the database's pods with this role, until the future is dropped.
-pub(super) async fn show(database: &str, role: &str, cluster: &Cluster) -> Infallible {
-    let selector = forward::selector(Kind::DatabaseTier, database, Some(role));
+/// Prints each new line of the selected pod, until the future is dropped.
+pub(super) async fn show(selector: &str, cluster: &Cluster) -> Infallible {
     let mut shown = String::new();
     loop {
         sleep(INTERVAL).await;
-        match newest(&selector, cluster).await {
+        match newest(selector, cluster).await {
             Ok(Some(sentence)) if sentence != shown => {
                 eprintln!("  {}", printable(&sentence));
                 shown = sentence;

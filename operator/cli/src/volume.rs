@@ -1,0 +1,149 @@
+//! `orlop volume`: shows the shared volumes of applications, makes backups and restores them.
+
+use orlop_crds::{
+    AppPlatform,
+    app_platform::{SharedVolume, VolumeStatus},
+};
+
+use crate::{
+    Failure,
+    args::Connection,
+    backups::{Sort, backup, restore},
+    cluster::Cluster,
+    output,
+    target::Target,
+    terminal::printable,
+};
+
+pub(crate) const HELP: &str = "\
+NAME is an application, one of its volumes, APPLICATION/VOLUME or APPLICATION.VOLUME. It can be omitted
+if the namespace has one shared volume.";
+
+#[derive(clap::Subcommand)]
+pub(crate) enum Verb {
+    /// Show the backups, and the files that restores have replaced
+    Status {
+        /// Volume; default: all
+        name: Option<String>,
+    },
+    /// Make a backup now, and wait for it
+    Backup(backup::Args),
+    /// Replace the files by those of a backup, and wait for it
+    #[command(after_help = restore::HELP)]
+    Restore(restore::Args),
+}
+
+pub(crate) struct Volume {
+    pub(crate) claim: String,
+    pub(crate) application: String,
+    pub(crate) declared: SharedVolume,
+    namespace: String,
+    pub(crate) status: VolumeStatus,
+}
+
+pub(crate) async fn run(verb: &Verb, connection: &Connection) -> Result<(), Failure> {
+    let cluster = Cluster::connect(connection).await?;
+    match verb {
+        Verb::Status { name } => {
+            let texts: Vec<_> = Volume::matching(name.as_deref(), &cluster)
+                .await?
+                .iter()
+                .map(Volume::text)
+                .collect();
+            Ok(output::print(&texts.join("\n"))?)
+        }
+        Verb::Backup(args) => backup::run(args, Sort::Volume, &cluster).await,
+        Verb::Restore(args) => restore::run(args, Sort::Volume, &cluster).await,
+    }
+}
+
+impl Volume {
+    pub(crate) async fn find(name: Option<&str>, cluster: &Cluster) -> Result<Self, Failure> {
+        let mut found = Self::matching(name, cluster).await?;
+        if found.len() == 1 {
+            return Ok(found.remove(0));
+        }
+        let names: Vec<_> = found.into_iter().map(|volume| volume.claim).collect();
+        Err(Failure::Unfit(format!(
+            "there are several volumes: name one of {}",
+            names.join(", ")
+        )))
+    }
+
+    async fn matching(name: Option<&str>, cluster: &Cluster) -> anyhow::Result<Vec<Self>> {
+        let mut found = Vec::new();
+        for application in Target::<AppPlatform>::matching(None, cluster).await? {
+            let status = |name| {
+                application
+                    .status
+                    .volumes
+                    .iter()
+                    .find(|status| status.name == name)
+            };
+            found.extend(application.spec.volumes.iter().map(|declared| Self {
+                claim: declared.claim_name(application.name()),
+                application: application.name().to_owned(),
+                declared: declared.clone(),
+                namespace: cluster.namespace().to_owned(),
+                status: status(declared.name.as_str()).cloned().unwrap_or_default(),
+            }));
+        }
+        if let Some(name) = name {
+            found.retain(|volume| {
+                [&volume.claim, &volume.application, &volume.declared.name]
+                    .contains(&&name.replace('/', "."))
+            });
+        }
+        let name = name.map(|name| format!(" '{name}'")).unwrap_or_default();
+        anyhow::ensure!(
+            !found.is_empty(),
+            "there is no shared volume{name} in the namespace {}",
+            cluster.namespace()
+        );
+        Ok(found)
+    }
+
+    pub(crate) fn command(&self, verb: &str) -> String {
+        format!("orlop volume {verb} {} -n {}", self.claim, self.namespace)
+    }
+
+    fn text(&self) -> String {
+        let VolumeStatus {
+            backup,
+            protection_cause,
+            old_data,
+            lost_at,
+            ..
+        } = &self.status;
+        let mut facts = vec![(
+            "volume",
+            format!("{}, {}", self.claim, self.declared.claim.size),
+        )];
+        facts.extend(lost_at.iter().map(|time| ("lost at", time.0.to_string())));
+        if let Some(backup) = backup {
+            facts.push(("first backup", backup.reachable_from.0.to_string()));
+            facts.push((
+                "last backup",
+                format!("{} ({})", backup.last_at.0, backup.last),
+            ));
+        }
+        let protected = match (&self.declared.backup, protection_cause, backup) {
+            (None, ..) => "False: the volume has no `backup`".to_owned(),
+            (_, Some(cause), _) => format!("False, {}: {cause}", cause.reason.as_str()),
+            (_, None, Some(_)) => "True".to_owned(),
+            (_, None, None) => "the operator has not reported yet".to_owned(),
+        };
+        facts.push(("protected", protected));
+        for name in old_data {
+            facts.push((
+                "old data",
+                format!("from before Restore/{name} waits for confirmation"),
+            ));
+            facts.extend(
+                restore::choices(&self.command("restore"), name, None).map(|choice| ("", choice)),
+            );
+        }
+        let line = |(label, text): (_, String)| format!("{label:<12} {}\n", printable(&text));
+        facts.into_iter().map(line).collect()
+    }
+}

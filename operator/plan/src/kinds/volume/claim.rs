@@ -1,0 +1,274 @@
+//! The claim of a shared volume, and its loss.
+//!
+//! With a new, empty claim, the programs would start and serve without their files. So a claim that has had a volume
+//! is created again only for a Restore, or when a user gives the files up. Until then, a user can also create it
+//! from a snapshot or for a retained volume.
+
+use jiff::Timestamp;
+use k8s_openapi::{
+    api::core::v1::PersistentVolumeClaim, apimachinery::pkg::apis::meta::v1::ObjectMeta,
+};
+use orlop_crds::{
+    Fix, Quantity, Reason, Restore, RootCause,
+    app_platform::{SharedVolume, VolumeStatus},
+    restore::RestorePhase,
+};
+
+use super::ValidatedVolume;
+use crate::{
+    Invalid, Kind, ObjectName, Observed,
+    kinds::database::{agent::Agent, backup::restores},
+    kube::metadata::annotation,
+    program::volumes,
+    tier::{MENTIONED_FOR, has_source, is_waiting, may_have_data},
+};
+
+/// The node for which a provisioner creates the volume of a claim. The scheduler sets it on a claim without it, and
+/// the provisioner removes it if that node is gone.
+const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
+
+/// Annotation of the application that gives up the files. It has the UID of the lost claim, so that it does not
+/// apply to a later loss.
+pub(super) fn replacement_annotation(declared: &SharedVolume) -> String {
+    format!("volumes.orlop.dev/replace-{}", declared.name)
+}
+
+/// Gives the fix for the pod of an agent that finds no node, although all claims have their volumes.
+pub(crate) fn explain_zones(cause: RootCause, volume: &str, observed: &Observed) -> RootCause {
+    if cause.reason != Reason::VolumePending
+        || observed.claim(volume).is_none()
+        || !observed.claims.iter().all(may_have_data)
+    {
+        return cause;
+    }
+    cause.with_fix(Fix::outside(format!(
+        "one node must reach both the files and their store: if the claim '{volume}' has no files that you need, delete it \
+         and its pods while a Restore names the store in `from.volume`"
+    )))
+}
+
+impl ValidatedVolume {
+    /// The claim to write, or why the files are lost or about to be.
+    pub(crate) fn claim(
+        &self,
+        metadata: ObjectMeta,
+        observed: &Observed,
+    ) -> Result<PersistentVolumeClaim, RootCause> {
+        let live = observed.claim(&self.name);
+        let is_restored = self.accepted_restore(observed).is_some();
+        match (live, &self.recorded.uid) {
+            (Some(live), Some(_)) if live.metadata.deletion_timestamp.is_some() => {
+                return Err(self.deleted(live));
+            }
+            (None, Some(uid)) if !is_restored && self.given_up.as_ref() != Some(uid) => {
+                return Err(self.lost(uid));
+            }
+            _ => (),
+        }
+        // An agent mounts the files and their store, so a new volume must be in the zone of that store.
+        let node = |claim: &PersistentVolumeClaim| {
+            annotation(&claim.metadata, SELECTED_NODE).map(str::to_owned)
+        };
+        let of_store = || {
+            self.stores(observed)
+                .iter()
+                .find_map(|store| node(observed.claim(store)?))
+        };
+        let mut claim = volumes::claim(&self.declared.claim, metadata);
+        claim.metadata.annotations = live
+            .map_or_else(of_store, node)
+            .map(|node| [(SELECTED_NODE.to_owned(), node)].into());
+        Ok(claim)
+    }
+
+    /// A field that Kubernetes would refuse for the claim with the files.
+    pub(crate) fn refusal(&self, observed: &Observed) -> Option<Invalid> {
+        let live = observed
+            .claim(&self.name)
+            .filter(|claim| may_have_data(claim))?;
+        let (declared, spec) = (&self.declared.claim, live.spec.as_ref()?);
+        let refused = |field, rule: String| {
+            let message = format!(
+                "{rule}, as in the claim '{}': for another value, restore a backup into a new volume",
+                self.name
+            );
+            Some(Invalid::in_spec(
+                &format!("volumes[{}].{field}", self.declared.name),
+                &message,
+            ))
+        };
+        let (modes, class) = (
+            spec.access_modes.as_deref()?,
+            spec.storage_class_name.as_ref(),
+        );
+        if !modes
+            .iter()
+            .eq(declared.access_modes().iter().map(|mode| mode.as_str()))
+        {
+            return refused("accessModes", format!("must be [{}]", modes.join(", ")));
+        }
+        if let Some((class, _)) = class
+            .zip(declared.storage_class_name.as_ref())
+            .filter(|(live, declared)| live != declared)
+        {
+            return refused("storageClassName", format!("must be '{class}'"));
+        }
+        // A request that the storage has not fulfilled can be taken back.
+        let sizes = [
+            &spec.resources.as_ref()?.requests,
+            &live.status.as_ref()?.capacity,
+        ];
+        let sizes = sizes
+            .into_iter()
+            .filter_map(|amounts| Some(Quantity::new(&amounts.as_ref()?.get("storage")?.0)));
+        let least = sizes
+            .min_by_key(Quantity::units)
+            .filter(|least| declared.size.units() < least.units())?;
+        refused("size", format!("must be at least {least}"))
+    }
+
+    /// The claims of the stores that an agent may mount together with the files.
+    pub(super) fn stores(&self, observed: &Observed) -> Vec<String> {
+        let own = self
+            .backup
+            .iter()
+            .filter(|backup| backup.store.s3.is_none())
+            .map(|_| &self.name);
+        let others = self
+            .open_restores(observed)
+            .filter_map(|restore| restore.spec.from.as_ref()?.volume.as_ref());
+        own.chain(others)
+            .chain(&self.removed)
+            .map(|volume| Agent::Volume.server(volume))
+            .collect()
+    }
+
+    fn open_restores<'a>(&self, observed: &'a Observed) -> impl Iterator<Item = &'a Restore> {
+        self.restores(observed).filter(|restore| {
+            matches!(
+                restores::phase(restore),
+                None | Some(RestorePhase::Accepted)
+            )
+        })
+    }
+
+    fn accepted_restore<'a>(&self, observed: &'a Observed) -> Option<&'a Restore> {
+        self.restores(observed)
+            .find(|restore| restores::phase(restore) == Some(RestorePhase::Accepted))
+    }
+
+    /// The Restore without which programs would find the volume empty: one for which the claim was created, or with
+    /// `is_unused` any that has not ended. One that has failed counts as long as none has succeeded.
+    pub(crate) fn awaited<'a>(
+        &self,
+        is_unused: bool,
+        observed: &'a Observed,
+    ) -> Option<&'a Restore> {
+        if !is_unused {
+            let created = &observed.claim(&self.name)?.metadata.creation_timestamp;
+            return self
+                .accepted_restore(observed)
+                .filter(|restore| restore.metadata.creation_timestamp <= *created);
+        }
+        let is_restored = self
+            .restores(observed)
+            .any(|restore| restores::phase(restore) == Some(RestorePhase::Succeeded));
+        self.open_restores(observed)
+            .next()
+            .or(self.restores(observed).next().filter(|_| !is_restored))
+    }
+
+    /// The status without the fields of backups.
+    pub(crate) fn status(&self, observed: &Observed) -> VolumeStatus {
+        let VolumeStatus {
+            name, uid, lost_at, ..
+        } = self.recorded.clone();
+        // The claim of a deleted application is about to end, and that is no loss of this one.
+        let is_own = |claim: &&PersistentVolumeClaim| {
+            let mut owners = claim.metadata.owner_references.iter().flatten();
+            claim.metadata.deletion_timestamp.is_none()
+                && owners.all(|owner| owner.kind != self.owner.kind || owner.uid == self.owner.uid)
+        };
+        let bound = observed
+            .claim(&self.name)
+            .filter(is_own)
+            .filter(|claim| !is_waiting(claim));
+        let emptied =
+            bound.filter(|claim| uid.is_some() && claim.metadata.uid != uid && !has_source(claim));
+        VolumeStatus {
+            name,
+            lost_at: emptied
+                .and_then(|claim| claim.metadata.creation_timestamp.clone())
+                .or(lost_at),
+            uid: bound.and_then(|claim| claim.metadata.uid.clone()).or(uid),
+            ..VolumeStatus::default()
+        }
+    }
+
+    /// For the message of a ready application.
+    pub(crate) fn remark(&self, status: &VolumeStatus, now: Timestamp) -> String {
+        let name = &self.declared.name;
+        let lost_at = status
+            .lost_at
+            .as_ref()
+            .filter(|time| now.duration_since(time.0) < MENTIONED_FOR);
+        let loss = lost_at.map(|time| {
+            format!(
+                "; the volume '{name}' was lost, and a new one replaced it at {}",
+                time.0
+            )
+        });
+        let one_node = self
+            .declared
+            .claim
+            .is_exclusive()
+            .then(|| format!("; all pods with the volume '{name}' run on one node"));
+        loss.into_iter().chain(one_node).collect()
+    }
+
+    fn deleted(&self, live: &PersistentVolumeClaim) -> RootCause {
+        let volume = live
+            .spec
+            .as_ref()
+            .and_then(|spec| spec.volume_name.as_deref())
+            .unwrap_or_default();
+        let backup = self
+            .backup
+            .as_ref()
+            .map(|_| format!("run `orlop volume backup {}`, or ", self.name));
+        let fix = Fix::outside(format!(
+            "to keep the files, {}give the PersistentVolume '{volume}' the reclaim policy Retain; then delete the pods that mount it",
+            backup.unwrap_or_default()
+        ));
+        self.cause(
+            "is being deleted: no new pod can start, and the files end with the last one",
+            fix,
+        )
+    }
+
+    pub(super) fn lost(&self, uid: &str) -> RootCause {
+        let restore = self
+            .backup
+            .as_ref()
+            .map(|_| format!("orlop volume restore {} --yes", self.name));
+        let give_up = format!(
+            "kubectl annotate appplatform {} {}={uid} --overwrite",
+            self.owner.name,
+            replacement_annotation(&self.declared)
+        );
+        let first = restore.as_ref().map_or_else(
+            || "create the claim again, from a snapshot or for its retained volume".to_owned(),
+            |command| format!("run `{command}` for the last backup"),
+        );
+        let sentence = format!("{first}; or run `{give_up}` for an empty volume");
+        self.cause(
+            "was deleted with its files",
+            Fix::run(restore.into_iter().chain([give_up]), sentence),
+        )
+    }
+
+    fn cause(&self, detail: &str, fix: Fix) -> RootCause {
+        let claim = ObjectName::new(Kind::PersistentVolumeClaim, &self.name);
+        RootCause::new(Reason::DataConflict, &self.declared.name, &claim, detail).with_fix(fix)
+    }
+}

@@ -1,0 +1,162 @@
+//! The loss of a shared volume, and the objects of its backups.
+
+use jiff::Timestamp;
+use orlop_crds::{AppPlatform, Restore};
+use orlop_plan::{Images, Kind, Object, Observed, Settings, Write};
+use serde_json::{Value, from_value, json};
+
+use crate::{pass::plan, render};
+
+fn application() -> AppPlatform {
+    let volumes = json!([{"name": "files", "path": "/files", "shared": {"name": "files"}}]);
+    from_value(json!({
+        "apiVersion": "orlop.dev/v1alpha1", "kind": "AppPlatform",
+        "metadata": {"name": "shop", "namespace": "test", "uid": "uid-1", "generation": 1},
+        "spec": {
+            "volumes": [{"name": "files", "size": "1Gi", "backup": {}}, {"name": "more", "size": "1Gi", "backup": {}}],
+            "services": [{"name": "web", "image": "web", "volumes": volumes}, {"name": "other", "image": "web"}],
+            "jobs": [{"name": "seed", "image": "web", "volumes": volumes}],
+        },
+    }))
+    .unwrap()
+}
+
+/// Makes one pass, and returns the objects of this kind that it creates, by their names.
+fn created(kind: Kind, application: &mut AppPlatform, observed: &Observed) -> Value {
+    let settings = Settings {
+        images: Images::of("acme", "1"),
+        ..render::settings()
+    };
+    let planned = plan(application, observed, &settings, Timestamp::UNIX_EPOCH);
+    application.status = Some(planned.status);
+    let named = |object: Object| (object.name().name, object.to_value().unwrap());
+    let objects = planned.writes.into_iter().filter_map(|write| match write {
+        Write::Create(object) if object.kind() == kind => Some(named(object)),
+        _ => None,
+    });
+    objects.collect()
+}
+
+fn with_claim(name: &str, uid: &str) -> Observed {
+    let metadata = json!({
+        "name": name, "uid": uid, "creationTimestamp": Timestamp::UNIX_EPOCH,
+        "annotations": {"volume.kubernetes.io/selected-node": "node-2"},
+    });
+    Observed {
+        claims: from_value(json!([{"metadata": metadata, "status": {"phase": "Bound"}}])).unwrap(),
+        ..Observed::default()
+    }
+}
+
+fn restore(phase: Option<&str>) -> Vec<Restore> {
+    from_value(json!([{"metadata": {"name": "back"}, "spec": {"volume": "shop.files"}, "status": {"phase": phase}}])).unwrap()
+}
+
+#[test]
+fn a_lost_claim_returns_only_for_a_restore_or_for_the_annotation_of_this_loss() {
+    let claim = |application: &mut _, observed: &_| {
+        created(Kind::PersistentVolumeClaim, application, observed)["shop.files"].take()
+    };
+    let shop = &mut application();
+    claim(shop, &with_claim("shop.files", "first"));
+    let mut lost = with_claim("shop-files-files-backup", "store");
+    lost.restores = restore(Some("Accepted"));
+    assert_eq!(
+        claim(shop, &lost)["metadata"]["annotations"]["volume.kubernetes.io/selected-node"],
+        "node-2"
+    );
+    for phase in [None, Some("Refused"), Some("Succeeded")] {
+        lost.restores = restore(phase);
+        assert!(claim(shop, &lost).is_null());
+    }
+
+    let commands = shop
+        .status
+        .clone()
+        .unwrap()
+        .cause
+        .unwrap()
+        .remedy
+        .unwrap()
+        .commands;
+    let (name, value) = commands[1]
+        .split(' ')
+        .find_map(|word| word.split_once('='))
+        .unwrap();
+    shop.metadata.annotations = Some([(name.to_owned(), value.to_owned())].into());
+    assert!(claim(shop, &lost).is_object());
+    claim(shop, &with_claim("shop.files", "second"));
+    assert!(shop.status.as_ref().unwrap().volumes[0].lost_at.is_some());
+    assert!(claim(shop, &lost).is_null());
+}
+
+#[test]
+fn only_the_programs_of_a_new_volume_wait_for_its_restore() {
+    let shop = &mut application();
+    for (phase, starts) in [
+        (None, false),
+        (Some("Refused"), false),
+        (Some("Succeeded"), true),
+    ] {
+        let observed = Observed {
+            restores: restore(phase),
+            ..Observed::default()
+        };
+        assert_eq!(
+            created(Kind::Job, shop, &observed) != json!({}),
+            starts,
+            "{phase:?}"
+        );
+        let services = created(Kind::AppService, shop, &observed);
+        assert_eq!(
+            (
+                services["shop-web"].is_object(),
+                services["shop-other"].is_object()
+            ),
+            (starts, true)
+        );
+    }
+}
+
+#[test]
+fn a_running_program_that_gets_such_a_volume_is_not_deleted_while_it_waits() {
+    let mut before = application();
+    before.spec.services[0].container.extensions.volumes.clear();
+    let mut web = created(Kind::AppService, &mut before, &Observed::default())["shop-web"].take();
+    web["metadata"]["uid"] = json!("uid-2");
+    // A component with a status decides itself when it is stalled, which must not apply to this wait.
+    web["status"] = json!({});
+    let observed = Observed {
+        children: vec![Object::from_value(Kind::AppService, web).unwrap()],
+        restores: restore(None),
+        ..Observed::default()
+    };
+    let mut shop = application();
+    created(Kind::AppService, &mut shop, &observed);
+    let status = shop.status.unwrap();
+    assert_eq!(
+        (status.pruning.len(), &*status.cause.unwrap().object),
+        (0, "Restore/back")
+    );
+}
+
+#[test]
+fn each_volume_has_its_own_server_and_only_the_spec_can_make_it_root() {
+    for (found, of_program, expected) in [
+        (991, None, Some(991)),
+        (0, None, None),
+        (991, Some(0), Some(0)),
+    ] {
+        let shop = &mut application();
+        shop.spec.services[0].container.extensions.run_as.user = of_program;
+        shop.status = from_value(json!({"volumes": [{"name": "files", "user": found}]})).unwrap();
+        let servers = created(Kind::Deployment, shop, &Observed::default());
+        let [files, more] =
+            ["files", "more"].map(|name| &servers[format!("shop-{name}-files-backup")]["spec"]);
+        assert_ne!(files["selector"], more["selector"]);
+        let users = [files, more].map(|server| {
+            server["template"]["spec"]["containers"][0]["securityContext"]["runAsUser"].as_i64()
+        });
+        assert_eq!(users, [expected, None]);
+    }
+}
