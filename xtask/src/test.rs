@@ -109,6 +109,7 @@ fn build(root: &Path, layout: &Layout, with_cluster: bool) -> anyhow::Result<Pro
         }
         let packages = || {
             images::prepare(root, progress)?;
+            cluster::packages::ensure(&[cluster::packages::PSQL], progress)?;
             delivery::prepare_test(progress)
         };
         both(|| cluster::up(layout, progress), packages).map(drop)

@@ -12,6 +12,7 @@ use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, stream};
 use k8s_openapi::api::core::v1::Pod;
 use kube::{ResourceExt as _, api::LogParams};
+use orlop_crds::app_platform::SharedVolume;
 use orlop_plan::labels;
 use tokio::task::JoinSet;
 
@@ -165,13 +166,27 @@ impl Pods {
             .split_once('/')
             .map_or((text, None), |(name, component)| (name, Some(component)));
         let stored = cluster.named(name).await?;
-        let label = match stored.object {
-            AnyObject::AppPlatform(_) => labels::PART_OF,
+        let mut known: Vec<_> = stored
+            .report()
+            .components
+            .into_iter()
+            .map(|known| known.name)
+            .collect();
+        let label = match &stored.object {
+            AnyObject::AppPlatform(application) => {
+                let protected = application
+                    .spec
+                    .volumes
+                    .iter()
+                    .filter(|volume| volume.backup.is_some());
+                known.extend(protected.map(SharedVolume::backup_component));
+                labels::PART_OF
+            }
             _ => labels::OWNER_NAME,
         };
-        let components = stored.report().components;
-        let known: Vec<_> = components.iter().map(|known| known.name.as_str()).collect();
-        if let Some(unknown) = component.filter(|component| !known.contains(component)) {
+        if let Some(unknown) =
+            component.filter(|component| known.iter().all(|name| name != component))
+        {
             let known = if known.is_empty() {
                 "none".to_owned()
             } else {

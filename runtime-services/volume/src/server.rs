@@ -3,6 +3,8 @@
 //! A volume that has replaced a lost one is empty. Its backups would become the newest state, and the real ones would
 //! expire. So the server writes to a store with backups only if the history of the volume has their [`LINEAGE`].
 
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
 use anyhow::{Context as _, Result, bail};
 use jiff::Timestamp;
 use orlop_agent::{
@@ -30,6 +32,9 @@ struct Backups {
     volume: Volume,
     /// The result of the last reading. `None` for a store that was never written.
     snapshots: watch::Sender<Option<Vec<Snapshot>>>,
+    /// Whether the last attempt has failed. It may have stored its backup before, and must be repeated nevertheless,
+    /// because only repeated failures are reported.
+    is_unfinished: AtomicBool,
 }
 
 pub(crate) async fn run(config: StoreConfig) -> Result<()> {
@@ -37,6 +42,7 @@ pub(crate) async fn run(config: StoreConfig) -> Result<()> {
         restic: Restic(config.clone()),
         volume: Volume(FILES_DIR.into()),
         snapshots: watch::Sender::default(),
+        is_unfinished: AtomicBool::new(false),
     };
     Server::new(backups, config).run().await
 }
@@ -87,7 +93,7 @@ impl Engine for Backups {
         let next = newest
             .as_ref()
             .and_then(|newest| due.schedule.next_after(newest.time));
-        let has_failed = server.status.borrow().failure.is_some();
+        let has_failed = server.engine.is_unfinished.load(Relaxed);
         let is_due = may_write
             && (is_restored
                 || has_failed
@@ -99,6 +105,7 @@ impl Engine for Backups {
         let Some(_lock) = volume.try_lock()? else {
             return Ok(false);
         };
+        server.engine.is_unfinished.fetch_or(is_due, Relaxed);
         let content = volume.content()?;
         let owners = spawn_blocking(|| Owners::of(content)).await??;
         server
@@ -107,6 +114,7 @@ impl Engine for Backups {
         volume.finish_exchange()?;
         if is_due {
             server.engine.make(due, tag(LINEAGE), &owners).await?;
+            tracing::info!("made a backup");
         }
         let partial = volume.own(PARTIAL);
         spawn_blocking(move || volume::remove(&partial))
@@ -115,6 +123,7 @@ impl Engine for Backups {
         if let Some(refusal) = volume.refusal()? {
             bail!("it is stored, but cannot be restored in place: {refusal}");
         }
+        server.engine.is_unfinished.fetch_and(!is_due, Relaxed);
         Ok(is_due)
     }
 

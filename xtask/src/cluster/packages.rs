@@ -32,6 +32,7 @@ pub(super) const OF_NODES: [Package; 13] = [
 ];
 /// For the tests of the runtimes and of Argo CD.
 pub(crate) const REDIS: Package = ("redis-server", "/usr/bin/redis-server");
+pub(crate) const PSQL: Package = ("postgresql-client", "/usr/bin/psql");
 /// The keys that sign the package lists of Debian.
 pub(crate) const DEBIAN_KEYS: &str = "/usr/share/keyrings/debian-archive-keyring.gpg";
 /// For images.

@@ -238,7 +238,7 @@ const MANUAL: Soak = Soak {
             &[
                 ("curl", "/usr/bin/curl"),
                 ("jq", "/usr/bin/jq"),
-                ("postgresql-client", "/usr/bin/psql"),
+                packages::PSQL,
             ],
             progress,
         )?;

@@ -139,7 +139,7 @@ impl Namespace {
         }
     }
 
-    /// Lets all started Jobs succeed.
+    /// Lets all started Jobs succeed, except those of a Restore, whose answers only the store knows.
     pub(super) fn complete_jobs(&mut self) {
         for object in self.objects.values_mut() {
             let Object::Job(job) = &*object else {
@@ -149,7 +149,8 @@ impl Namespace {
             let status = job.status.iter();
             let mut conditions = status.flat_map(|it| it.conditions.iter().flatten());
             let has_ended = conditions.any(|it| matches!(&*it.type_, "Complete" | "Failed"));
-            if !is_suspended && !has_ended {
+            let is_restore = label(object, labels::OWNER_KIND) == Some(Kind::Restore.as_str());
+            if !is_suspended && !has_ended && !is_restore {
                 *object = succeeded(object.clone());
             }
         }

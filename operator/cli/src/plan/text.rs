@@ -58,7 +58,7 @@ fn changes(document: &Document) -> String {
     };
     let is_restore = |it: &Component| it.kind == "Restore" && it.change == Change::Created;
     let restores = if document.components.iter().any(is_restore) {
-        " A DATABASE IS RESTORED."
+        " A VOLUME OR A DATABASE IS RESTORED."
     } else {
         ""
     };

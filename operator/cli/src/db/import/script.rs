@@ -194,7 +194,13 @@ impl Script {
         let sets_owner = statement.starts_with("ALTER")
             && statement.ends_with("OWNER TO _")
             && !statement.has("RENAME");
-        let left_out = LEFT_OUT.iter().find(|(starts, _)| is_any(starts));
+        // Without this statement, each role could call a function that the dump has reserved for some.
+        let restricts = is_any(&["REVOKE ALL ON FUNCTION", "REVOKE ALL ON PROCEDURE"])
+            && statement.ends_with("FROM PUBLIC")
+            && !statement.has("PG_CATALOG");
+        let left_out = LEFT_OUT
+            .iter()
+            .find(|(starts, _)| is_any(starts) && !restricts);
         self.left_out.extend(
             left_out
                 .and_then(|(_, words)| *words)
@@ -276,6 +282,7 @@ mod tests {
     fn lookalikes() -> String {
         [
             TABLE,
+            "REVOKE ALL ON FUNCTION f() FROM PUBLIC;\n",
             "COPY boats (name) FROM stdin;\nGRANT ALL;\n\\\\connect it's\n\\N\n\\.\n",
             "INSERT INTO boats VALUES ('a'';\nCOMMIT;\n\\', E'\\';\nGRANT;');\n",
             "CREATE FUNCTION f() RETURNS void AS $_$ BEGIN $$;\nGRANT $1;\nEND; $_$;\n",

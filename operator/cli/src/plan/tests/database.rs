@@ -127,6 +127,20 @@ fn a_restore_is_announced_when_it_is_new_and_when_it_is_confirmed() {
 }
 
 #[test]
+fn a_restore_of_a_volume_is_announced() {
+    let spec = json!({"volumes": [{"name": "files", "size": "1Gi", "backup": {}}], "services": [{"name": "web", "image": "web:1"}]});
+    let document = plan(
+        &running(&alone("AppPlatform", &spec)),
+        &alone("Restore", &json!({"volume": "alone.files"})),
+    );
+    let text = text::plain(&document);
+    assert!(
+        text.contains("the files of the volume alone.files"),
+        "{text}"
+    );
+}
+
+#[test]
 fn a_mongodb_is_resized_and_restarted_and_keeps_its_volumes() {
     let mongodb = |members: i32, image: &str| {
         alone(
