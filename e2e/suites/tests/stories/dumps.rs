@@ -71,7 +71,12 @@ async fn each_format_of_postgres_replaces_the_data() -> Result<()> {
             .await?;
             has_the_boat(&database).await?;
         }
-        Ok(())
+        // Only the checksum at the end of this file shows the damage.
+        let script = r"
+            orlop db connect -- pg_dump -Ft harbour > whole
+            { sed 's/GRANT ALL;/GRANT ANY;/' whole | gzip | head -c -8; gzip < whole | tail -c 8; } > damaged
+            refuses 'gzip has failed' --replace -f damaged";
+        shell(namespace, script).await
     })
     .await
 }
@@ -95,6 +100,7 @@ async fn each_format_of_mongodb_replaces_the_data_unless_it_is_cut_off() -> Resu
             done
             refuses --replace -f archive
             refuses harbour --replace --source other -f archive
+            refuses 'one database' --replace --source other -f small/harbour
             head -c 9000 archive > cut; refuses unchanged --replace -f cut
             mv folder/harbour/{boats,other}.bson; refuses boats.bson --replace -f folder
             has 501"#;

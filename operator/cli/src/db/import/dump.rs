@@ -3,6 +3,7 @@
 use std::{
     fs::File,
     io::{self, Read, Seek as _},
+    os::fd::AsFd as _,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
 };
@@ -131,10 +132,10 @@ impl Content {
     ) -> Result<()> {
         let earlier = self
             .programs
-            .last_mut()
-            .and_then(|(_, child)| child.stdout.take());
+            .last()
+            .and_then(|(_, child)| child.stdout.as_ref());
         let input = match (earlier, &self.file) {
-            (Some(output), _) => output.into(),
+            (Some(output), _) => output.as_fd().try_clone_to_owned()?.into(),
             (None, Some(file)) => file.try_clone()?.into(),
             (None, None) => Stdio::null(),
         };
@@ -149,6 +150,22 @@ impl Content {
         Ok(())
     }
 
+    /// The dump is whole only if all programs succeed. `pg_restore` stops reading when it has all that it needs, so the
+    /// rest is read here: the checksum of a compressed file is at its end.
+    fn finish(&mut self) -> io::Result<()> {
+        for (program, child) in self.programs.iter_mut().rev() {
+            if let Some(output) = &mut child.stdout {
+                io::copy(output, &mut io::sink())?;
+            }
+            if !child.wait()?.success() {
+                return Err(io::Error::other(format!(
+                    "{program} has failed: the dump is damaged, or needs a newer {program}"
+                )));
+            }
+        }
+        Ok(())
+    }
+
     /// How much of the file has been read. `None` for a directory.
     pub(super) fn percent(&self) -> io::Result<Option<u64>> {
         let Some(mut file) = self.file.as_ref() else {
@@ -158,21 +175,17 @@ impl Content {
     }
 }
 
-/// The end of a program's output is the end of the dump only if that program has succeeded. One before it may
-/// fail without harm, because `pg_restore` stops reading when it has all that it needs.
 impl Read for Content {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let Some((program, child)) = self.programs.last_mut() else {
+        let Some((_, last)) = self.programs.last_mut() else {
             return self.file.as_mut().map_or(Ok(0), |file| file.read(buffer));
         };
-        let bytes = child
+        let bytes = last
             .stdout
             .as_mut()
             .map_or(Ok(0), |output| output.read(buffer))?;
-        if bytes == 0 && !buffer.is_empty() && !child.wait()?.success() {
-            return Err(io::Error::other(format!(
-                "{program} has failed: the dump is damaged, or needs a newer {program}"
-            )));
+        if bytes == 0 && !buffer.is_empty() {
+            self.finish()?;
         }
         Ok(bytes)
     }

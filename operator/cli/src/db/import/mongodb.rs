@@ -6,7 +6,7 @@
 use std::{
     collections::BTreeSet,
     ffi::OsString,
-    io::{BufRead as _, BufReader, Read as _},
+    io::{self, BufRead as _, BufReader, Read as _},
     path::Path,
     process::Stdio,
 };
@@ -33,7 +33,7 @@ use crate::{
 const ASIDE: &str = "orlop-replaced.";
 /// The databases of the old server itself, with its users.
 const OF_SERVER: [&str; 4] = ["", "admin", "config", "local"];
-/// MongoDB lists this many collections in one answer, and advises against more.
+/// The collections are listed with one command and no further batch, so their number needs a limit.
 const COLLECTIONS_MAX: u16 = 10_000;
 
 /// Returns what was imported, as the end of a sentence.
@@ -79,23 +79,20 @@ pub(super) async fn import(
     };
     let cleaning = async {
         let mut collections = connect().await?;
-        let (aside, new): (Vec<_>, Vec<_>) = collections
-            .names(doc! {})
-            .await?
-            .into_iter()
-            .partition(|name| name.starts_with(ASIDE));
-        for name in if loaded.is_ok() { &aside } else { &new }
-            .iter()
-            .filter(|_| is_loading)
-        {
-            collections
-                .send(doc! {"drop": name, "$db": DATABASE})
-                .await?;
+        let all = collections.names(doc! {}).await?.into_iter();
+        let (aside, new): (Vec<_>, Vec<_>) = all.partition(|name| name.starts_with(ASIDE));
+        if loaded.is_ok() {
+            collections.drop(&aside).await?;
+            return Ok(new.len());
         }
-        for name in aside.iter().filter(|_| loaded.is_err()) {
+        // Before the load, a collection under its own name is an earlier one that was not renamed yet.
+        if is_loading {
+            collections.drop(&new).await?;
+        }
+        for name in &aside {
             collections.rename(name, &name[ASIDE.len()..]).await?;
         }
-        anyhow::Ok(new.len())
+        anyhow::Ok(0)
     };
     let count = cleaning.await.with_context(|| {
         let result = if loaded.is_ok() { "complete" } else { "failed" };
@@ -130,7 +127,7 @@ async fn load(options: &[OsString], login: &Login) -> Result<()> {
         .await?;
     ensure!(
         child.wait().await?.success(),
-        "mongorestore has named the cause"
+        "mongorestore has failed with the message above"
     );
     Ok(())
 }
@@ -182,6 +179,13 @@ fn of_directory(path: &Path, args: &Args) -> Result<Vec<OsString>> {
     let mut databases = names(path)?;
     databases.retain(|name| path.join(name).is_dir());
     let directory = if databases.is_empty() {
+        ensure!(
+            args.source
+                .as_ref()
+                .is_none_or(|source| path.ends_with(source)),
+            "{} has the files of one database, which do not name it: remove `--source`",
+            path.display()
+        );
         path.to_owned()
     } else {
         path.join(choose(databases, args)?)
@@ -198,16 +202,12 @@ fn of_directory(path: &Path, args: &Args) -> Result<Vec<OsString>> {
         let Some((name, ending)) = file.rsplit_once(".metadata.json") else {
             continue;
         };
-        let mut metadata = String::new();
-        Dump::examine(&directory.join(file))?
-            .open()?
-            .read_to_string(&mut metadata)?;
         // A time series has the second name.
         let has_documents = ["", "system.buckets."]
             .iter()
             .any(|start| files.contains(&format!("{start}{name}.bson{ending}")));
         ensure!(
-            has_documents || metadata.contains("\"viewOn\""),
+            has_documents || is_view(&directory.join(file))?,
             "the dump lacks the file {name}.bson{ending}"
         );
     }
@@ -221,6 +221,10 @@ fn of_directory(path: &Path, args: &Args) -> Result<Vec<OsString>> {
         .into_iter()
         .chain(has(".bson.gz").then(|| "--gzip".into()))
         .collect())
+}
+
+fn is_view(metadata: &Path) -> Result<bool> {
+    Ok(io::read_to_string(Dump::examine(metadata)?.open()?)?.contains("\"viewOn\""))
 }
 
 /// For a name that the dump does not have, `mongorestore` would load nothing and succeed.
@@ -276,6 +280,13 @@ impl Collections {
             .filter(|name| !name.starts_with("system."))
             .map(str::to_owned)
             .collect())
+    }
+
+    async fn drop(&mut self, names: &[String]) -> Result<()> {
+        for name in names {
+            self.send(doc! {"drop": name, "$db": DATABASE}).await?;
+        }
+        Ok(())
     }
 
     async fn rename(&mut self, from: &str, to: &str) -> Result<()> {

@@ -79,7 +79,7 @@ pub(super) async fn import(dump: Dump, args: &Args, login: &Login) -> Result<Str
     let writing = spawn_blocking(move || write(&dump, source, BufWriter::new(output)));
     let fix = show_errors(psql.stderr.take().context("psql has no output")?).await?;
     let status = psql.wait().await.context("failed to wait for psql")?;
-    let refused = || anyhow!(fix.unwrap_or("psql has named the cause"));
+    let refused = || anyhow!(fix.unwrap_or("psql has failed with the message above"));
     let cause = match writing.await? {
         Ok(script) if status.success() => return Ok(summary(&script)),
         Ok(_) if !STATEMENT_FAILED.contains(&status.code()) => {
