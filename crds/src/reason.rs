@@ -230,7 +230,7 @@ impl Reason {
             Self::JobFailed => "a job that runs once has failed in all attempts",
             Self::RestoreRefused => "a Restore cannot reach its target, and has changed nothing",
             Self::RestoreFailed => {
-                "a restore or a test of the backups has failed, and has changed nothing"
+                "a restore or a test of the backups has failed, and has deleted nothing"
             }
             Self::BackupFailed => "a backup has failed, or its store cannot be used",
             Self::BackupExpired => "the store no longer has the backup",

@@ -149,6 +149,9 @@ crate::status! {
         /// What has happened, in a final phase.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub result: Option<String>,
+        /// For a volume: the label of the backup that was found for the target.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub backup: Option<String>,
         /// For a volume: the user to which the files belong, if the first Job ran as another one.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub user: Option<i64>,
@@ -166,6 +169,13 @@ pub enum RestorePhase {
     Succeeded,
     Refused,
     Failed,
+}
+
+impl RestorePhase {
+    /// Whether a Restore with this phase has not ended. It has no phase while its target is checked.
+    pub const fn is_open(phase: Option<Self>) -> bool {
+        matches!(phase, None | Some(Self::Accepted))
+    }
 }
 
 /// Where the data comes from.

@@ -10914,6 +10914,12 @@ spec:
                 items:
                   description: State of a shared volume.
                   properties:
+                    awaitsRestoreSince:
+                      description: |-
+                        Creation time of the Restore for which the claim was created. It is set until that Restore or a later one has
+                        succeeded, or all of them are deleted.
+                      format: date-time
+                      type: string
                     backup:
                       description: Content of the store. Absent without a backup.
                       properties:

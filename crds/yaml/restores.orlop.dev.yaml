@@ -228,6 +228,9 @@ spec:
               observedGeneration: -1
             description: Progress and result of the restore.
             properties:
+              backup:
+                description: "For a volume: the label of the backup that was found for the target."
+                type: string
               brokenFields:
                 description: The values that break these rules, in the same order.
                 items:

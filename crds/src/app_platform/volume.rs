@@ -70,6 +70,10 @@ pub struct VolumeStatus {
     /// Time at which an empty volume last replaced a lost one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_at: Option<Time>,
+    /// Creation time of the Restore for which the claim was created. It is set until that Restore or a later one has
+    /// succeeded, or all of them are deleted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub awaits_restore_since: Option<Time>,
     /// Content of the store. Absent without a backup.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<BackupsStatus>,

@@ -74,6 +74,8 @@ pub struct Due<'a> {
     pub schedule: &'a Schedule,
     /// Identifier of the oldest request that waits.
     pub request: Option<&'a String>,
+    /// Whether the last attempt has failed.
+    pub has_failed: bool,
 }
 
 #[derive(Debug)]
@@ -196,6 +198,7 @@ impl<E: Engine> Server<E> {
                 protected,
                 schedule: &schedule,
                 request: request.as_ref(),
+                has_failed: failures > 0,
             };
             let failure = match E::back_up(self, due).await {
                 Ok(false) => continue,

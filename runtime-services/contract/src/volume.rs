@@ -35,11 +35,10 @@ pub enum Work {
 /// The termination message of a Job that has not failed, as JSON.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
+    /// The label of the backup for a search, and otherwise a sentence for users.
     Done(String),
     /// A Restore of this name has run before. Its replaced files may still be there.
-    HasRun {
-        has_old_data: bool,
-    },
+    HasRun { has_old_data: bool },
     /// Nothing has changed, for this reason.
     Refused(String),
     /// Nothing has changed. The files belong to this user, so another Job must run as it.

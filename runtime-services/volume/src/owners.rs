@@ -64,7 +64,7 @@ impl Owners {
     }
 
     /// A user that can read and move all files, if there is one beside root.
-    pub(crate) fn best(&self) -> Option<u32> {
+    pub(crate) fn user_with_access(&self) -> Option<u32> {
         let private: Vec<_> = self
             .private
             .iter()

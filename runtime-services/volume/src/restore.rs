@@ -75,8 +75,9 @@ async fn restore(
         .map(str::parse)
         .transpose()
         .context("the backup names an invalid user")?;
-    let best = Owners::of(volume.content()?)?.best().or(user);
-    if let Some(outcome) = other_user(task, best).or(volume.refusal()?.map(Outcome::Refused)) {
+    let needed_user = Owners::of(volume.content()?)?.user_with_access().or(user);
+    if let Some(outcome) = other_user(task, needed_user).or(volume.refusal()?.map(Outcome::Refused))
+    {
         return Ok(outcome);
     }
     let partial = volume.own(PARTIAL).join(&task.restore);
@@ -121,9 +122,9 @@ fn undo(task: &Task, volume: &Volume, earlier: &str) -> Result<Outcome> {
             "the volume has no files from before the Restore '{earlier}'"
         )));
     }
-    let best = Owners::of([volume.content()?, old.content()?].concat())?.best();
+    let needed_user = Owners::of([volume.content()?, old.content()?].concat())?.user_with_access();
     if let Some(outcome) =
-        other_user(task, best).or(volume.refusal()?.or(old.refusal()?).map(Outcome::Refused))
+        other_user(task, needed_user).or(volume.refusal()?.or(old.refusal()?).map(Outcome::Refused))
     {
         return Ok(outcome);
     }
@@ -135,8 +136,10 @@ fn undo(task: &Task, volume: &Volume, earlier: &str) -> Result<Outcome> {
 
 fn discard(task: &Task, volume: &Volume) -> Result<Outcome> {
     let [old, partial] = [OLD, PARTIAL].map(|name| volume.own(name).join(&task.restore));
-    if let Some(outcome) = other_user(task, Owners::of(vec![old.clone(), partial.clone()])?.best())
-    {
+    if let Some(outcome) = other_user(
+        task,
+        Owners::of(vec![old.clone(), partial.clone()])?.user_with_access(),
+    ) {
         return Ok(outcome);
     }
     // After the rename, no undo can bring back files that are half deleted.
@@ -146,8 +149,9 @@ fn discard(task: &Task, volume: &Volume) -> Result<Outcome> {
     Ok(Outcome::Done("the replaced files are deleted".to_owned()))
 }
 
-fn other_user(task: &Task, best: Option<u32>) -> Option<Outcome> {
-    best.filter(|user| task.may_change_user && *user != owners::me())
+fn other_user(task: &Task, needed_user: Option<u32>) -> Option<Outcome> {
+    needed_user
+        .filter(|user| task.may_change_user && *user != owners::me())
         .map(Outcome::NeedsUser)
 }
 

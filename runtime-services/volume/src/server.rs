@@ -3,8 +3,6 @@
 //! A volume that has replaced a lost one is empty. Its backups would become the newest state, and the real ones would
 //! expire. So the server writes to a store with backups only if the history of the volume has their [`LINEAGE`].
 
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-
 use anyhow::{Context as _, Result, bail};
 use jiff::Timestamp;
 use orlop_agent::{
@@ -32,9 +30,6 @@ struct Backups {
     volume: Volume,
     /// The result of the last reading. `None` for a store that was never written.
     snapshots: watch::Sender<Option<Vec<Snapshot>>>,
-    /// Whether the last attempt has failed. It may have stored its backup before, and must be repeated nevertheless,
-    /// because only repeated failures are reported.
-    is_unfinished: AtomicBool,
 }
 
 pub(crate) async fn run(config: StoreConfig) -> Result<()> {
@@ -42,7 +37,6 @@ pub(crate) async fn run(config: StoreConfig) -> Result<()> {
         restic: Restic(config.clone()),
         volume: Volume(FILES_DIR.into()),
         snapshots: watch::Sender::default(),
-        is_unfinished: AtomicBool::new(false),
     };
     Server::new(backups, config).run().await
 }
@@ -93,10 +87,11 @@ impl Engine for Backups {
         let next = newest
             .as_ref()
             .and_then(|newest| due.schedule.next_after(newest.time));
-        let has_failed = server.engine.is_unfinished.load(Relaxed);
+        // A failed attempt may have stored its backup. It is repeated nevertheless, because only repeated failures
+        // are reported.
         let is_due = may_write
             && (is_restored
-                || has_failed
+                || due.has_failed
                 || due.request.is_some()
                 || next.is_some_and(|next| next <= Timestamp::now()));
         if !is_due && !volume.is_changing()? {
@@ -105,12 +100,13 @@ impl Engine for Backups {
         let Some(_lock) = volume.try_lock()? else {
             return Ok(false);
         };
-        server.engine.is_unfinished.fetch_or(is_due, Relaxed);
         let content = volume.content()?;
         let owners = spawn_blocking(|| Owners::of(content)).await??;
-        server
-            .status
-            .send_modify(|status| status.user = owners.best().filter(|user| *user != owners::me()));
+        server.status.send_modify(|status| {
+            status.user = owners
+                .user_with_access()
+                .filter(|user| *user != owners::me());
+        });
         volume.finish_exchange()?;
         if is_due {
             server.engine.make(due, tag(LINEAGE), &owners).await?;
@@ -123,7 +119,6 @@ impl Engine for Backups {
         if let Some(refusal) = volume.refusal()? {
             bail!("it is stored, but cannot be restored in place: {refusal}");
         }
-        server.engine.is_unfinished.fetch_and(!is_due, Relaxed);
         Ok(is_due)
     }
 

@@ -35,8 +35,8 @@ const COMING: &str = "coming";
 const LEAVING: &str = "leaving";
 pub(crate) const OLD: &str = "old";
 pub(crate) const HISTORY: &str = "history";
-/// In replaced files: the stores that the volume had not had before, and so loses again with an undo.
-const FOREIGN: &str = "foreign";
+/// In replaced files: the stores to which the volume may write only since the restore. An undo takes them away.
+const GAINED: &str = "foreign";
 /// Start of the name of a store in the history.
 pub(crate) const STORE_EVENT: &str = "store-";
 const LOCK: &str = "lock";
@@ -124,6 +124,12 @@ impl Volume {
     }
 
     pub(crate) fn finish_exchange(&self) -> Result<()> {
+        self.move_files().context(
+            "the volume is half restored, and the next backup or Restore continues the exchange of its files",
+        )
+    }
+
+    fn move_files(&self) -> Result<()> {
         for restore in files::list(&self.own(COMING))? {
             let [coming, leaving, old] =
                 [COMING, LEAVING, OLD].map(|name| self.own(name).join(&restore));
@@ -148,7 +154,7 @@ impl Volume {
             {
                 self.remember(&event)?;
             }
-            for store in files::list(&coming.own(FOREIGN))? {
+            for store in files::list(&coming.own(GAINED))? {
                 files::remove(&self.own(HISTORY).join(store))?;
             }
             remove(&coming.0)?;
@@ -172,7 +178,7 @@ impl Volume {
                 if present.contains(store) {
                     HISTORY
                 } else {
-                    FOREIGN
+                    GAINED
                 },
                 store,
             )

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
-use orlop_crds::Backup;
+use orlop_crds::{Backup, BackupSpec};
 use orlop_plan::{Kind, labels};
 
 use super::{Sort, Subject, task};
@@ -51,8 +51,9 @@ pub(crate) async fn run(args: &Args, sort: Sort, cluster: &Cluster) -> Result<()
     }
     let default = || task::default_name(subject.name(), "backup", Timestamp::now());
     let name = args.name.clone().unwrap_or_else(default);
+    let (database, volume) = sort.fields(Some(subject.name()));
     let backup = task::create(
-        &Backup::new(&name, sort.fields(Some(subject.name()))),
+        &Backup::new(&name, BackupSpec { database, volume }),
         cluster,
     )
     .await?;

@@ -5,8 +5,6 @@ mod progress;
 pub(crate) mod restore;
 mod task;
 
-use orlop_crds::BackupSpec;
-
 use crate::{Failure, cluster::Cluster, db::Database, volume::Volume};
 
 #[derive(Clone, Copy)]
@@ -36,18 +34,12 @@ impl Sort {
         }
     }
 
-    /// The name in the field for this sort. A Restore and its origin have the same two fields.
-    fn fields(self, name: Option<&str>) -> BackupSpec {
+    /// The values of the fields `database` and `volume`, which a Backup, a Restore and its origin have.
+    fn fields(self, name: Option<&str>) -> (Option<String>, Option<String>) {
         let name = name.map(str::to_owned);
         match self {
-            Self::Database => BackupSpec {
-                database: name,
-                volume: None,
-            },
-            Self::Volume => BackupSpec {
-                database: None,
-                volume: name,
-            },
+            Self::Database => (name, None),
+            Self::Volume => (None, name),
         }
     }
 }

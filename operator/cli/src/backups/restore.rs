@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use jiff::Timestamp;
 use kube::api::{DeleteParams, Preconditions};
 use orlop_crds::{
-    BackupSpec, DatabaseTier, Restore, RestoreSpec,
+    DatabaseTier, Restore, RestoreSpec,
     restore::{RestoreOrigin, RestorePhase, RestoreTarget},
 };
 use orlop_plan::{Images, Kind, Settings, labels};
@@ -101,11 +101,19 @@ pub(crate) async fn run(args: &Args, sort: Sort, cluster: &Cluster) -> Result<()
         Some(RestorePhase::Succeeded) => {
             return Ok(output::print(&success(&restore, &subject, cluster).await?)?);
         }
+        // Its result says whether the exchange of the files has begun.
+        Some(RestorePhase::Failed) if matches!(sort, Sort::Volume) => {
+            format!("no file was deleted; {delete}")
+        }
         Some(RestorePhase::Refused | RestorePhase::Failed) => {
             format!("the data has not changed; {delete}")
         }
         Some(RestorePhase::Accepted) => {
-            format!("it continues: `{}` shows it", subject.command("status"))
+            let command = match sort {
+                Sort::Database => subject.command("status"),
+                Sort::Volume => format!("orlop why {name} -n {}", cluster.namespace()),
+            };
+            format!("it continues: `{command}` shows it")
         }
         None => match withdraw(&restore, cluster).await {
             Ok(()) => "it has not started, and is withdrawn".to_owned(),
@@ -120,7 +128,7 @@ pub(crate) async fn run(args: &Args, sort: Sort, cluster: &Cluster) -> Result<()
 
 impl Args {
     fn spec(&self, sort: Sort, subject: &str) -> RestoreSpec {
-        let BackupSpec { database, volume } = sort.fields(self.from.as_deref());
+        let (database, volume) = sort.fields(self.from.as_deref());
         let from = RestoreOrigin {
             database,
             volume,
@@ -132,7 +140,7 @@ impl Args {
             backup: self.backup.clone(),
             point: self.point.clone(),
         };
-        let BackupSpec { database, volume } = sort.fields(Some(subject));
+        let (database, volume) = sort.fields(Some(subject));
         RestoreSpec {
             database,
             volume,

@@ -55,7 +55,7 @@ impl Reconcile for Backup {
     }
 
     fn references(backup: &ValidatedBackup) -> Vec<ObjectName> {
-        vec![volume::declarer(backup.spec.subject())]
+        vec![volume::declaring_object(backup.spec.subject())]
     }
 
     fn unwatched(backup: &ValidatedBackup, observed: &Observed) -> Vec<ObjectName> {
@@ -120,7 +120,7 @@ impl ValidatedBackup {
         let missing = |detail: String| self.identity.cause(Reason::DependencyMissing, detail);
         let no_store = |noun: &str, field: &str| {
             let fix = Fix::change(field, format!("add `backup: {{}}` to the {noun}"))
-                .in_object(&volume::declarer(name));
+                .in_object(&volume::declaring_object(name));
             missing(format!("the {noun} '{name}' has no store for backups")).with_fix(fix)
         };
         if self.spec.volume.is_some() {

@@ -64,6 +64,12 @@ pub(crate) fn annotation<'a>(metadata: &'a ObjectMeta, name: &str) -> Option<&'a
     metadata.annotations.as_ref()?.get(name).map(String::as_str)
 }
 
+/// Whether the object belongs to an AppPlatform with another UID, such as a deleted one of the same name.
+pub(crate) fn is_of_other_application(metadata: &ObjectMeta, uid: &str) -> bool {
+    let mut owners = metadata.owner_references.iter().flatten();
+    owners.any(|owner| owner.kind == "AppPlatform" && owner.uid != uid)
+}
+
 /// Component and application of an object.
 ///
 /// Pod templates contain both names. They come from the labels, or else from the owner reference

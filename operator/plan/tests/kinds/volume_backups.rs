@@ -91,6 +91,29 @@ fn a_lost_claim_returns_only_for_a_restore_or_for_the_annotation_of_this_loss() 
 }
 
 #[test]
+fn the_new_claim_of_running_programs_is_not_ready_after_a_failed_restore() {
+    let shop = &mut application();
+    let mut web = created(Kind::AppService, shop, &Observed::default())["shop-web"].take();
+    web["metadata"]["uid"] = json!("uid-2");
+    let mut observed = with_claim("shop.files", "second");
+    observed.children = vec![Object::from_value(Kind::AppService, web).unwrap()];
+    for (phase, is_held) in [
+        ("Failed", false),
+        ("Accepted", true),
+        ("Failed", true),
+        ("Succeeded", false),
+        ("Failed", false),
+    ] {
+        observed.restores = restore(Some(phase));
+        observed.restores[0].metadata.creation_timestamp =
+            observed.claims[0].metadata.creation_timestamp.clone();
+        created(Kind::AppService, shop, &observed);
+        let cause = shop.status.clone().unwrap().cause.unwrap();
+        assert_eq!(cause.object == "Restore/back", is_held, "{phase}");
+    }
+}
+
+#[test]
 fn only_the_programs_of_a_new_volume_wait_for_its_restore() {
     let shop = &mut application();
     for (phase, starts) in [

@@ -422,6 +422,7 @@ mod tests {
             protected: &protected,
             schedule: &"@daily".parse().unwrap(),
             request: None,
+            has_failed: false,
         };
         let on = |line: &str, is_draining| Identity {
             line: line.to_owned(),
@@ -445,6 +446,7 @@ mod tests {
             protected: &protected,
             schedule: &"@daily".parse().unwrap(),
             request: None,
+            has_failed: false,
         };
         // The next backup is due at 24:00.
         for (is_archived, is_late, hour, seconds_since_expiry, expected) in [

@@ -84,7 +84,7 @@ impl Handover<'_> {
                 let declared = self.declared.iter().filter(|new| {
                     let is_needed = self.has_used(&new.name(), &name)
                         || is_successor(new, old)
-                        || self.may_succeed_after_migration(new, old);
+                        || self.may_replace_after_migration(new, old);
                     is_needed && !self.has_taken_over(new)
                 });
                 let others = retiring.keys().filter(|user| self.has_used(user, &name));
@@ -103,7 +103,7 @@ impl Handover<'_> {
 
     /// Whether `new` has never started because it waits for a migration. It may be `old` under another name, which
     /// must keep working while that migration fails. A single instance must not meet its successor, so it never stays.
-    fn may_succeed_after_migration(&self, new: &Object, old: &Object) -> bool {
+    fn may_replace_after_migration(&self, new: &Object, old: &Object) -> bool {
         let (Object::AppService(_), Object::AppService(old)) = (new, old) else {
             return false;
         };

@@ -27,7 +27,7 @@ use super::{shared_volumes, validate::ValidatedPlatform};
 use crate::{
     Entropy, Invalid, Kind, Object, ObjectName, Observed,
     engine::validation::bounded,
-    kube::labels,
+    kube::{labels, metadata::is_of_other_application},
     program::volumes,
     tier::{Volumes, may_have_data},
 };
@@ -205,13 +205,6 @@ fn claims(platform: &ValidatedPlatform) -> Vec<ObjectName> {
     claims
 }
 
-fn is_of_deleted_application(stored: &Secret, platform: &ValidatedPlatform) -> bool {
-    let mut owners = stored.metadata.owner_references.iter().flatten();
-    owners.any(|owner| {
-        owner.kind == Kind::AppPlatform.as_str() && owner.uid != platform.application.uid
-    })
-}
-
 impl Secrets {
     pub(super) fn new(
         platform: &ValidatedPlatform,
@@ -222,7 +215,9 @@ impl Secrets {
         for secret in &platform.secrets {
             let uid = match observed.secret(&secret.object.name) {
                 // Kubernetes is about to delete it, so its end is no loss.
-                Some(stored) if is_of_deleted_application(stored, platform) => {
+                Some(stored)
+                    if is_of_other_application(&stored.metadata, &platform.application.uid) =>
+                {
                     all.is_incomplete = true;
                     None
                 }

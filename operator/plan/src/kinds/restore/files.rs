@@ -17,7 +17,7 @@ use serde_json::json;
 
 use super::{Next, readiness, status, validate::ValidatedRestore};
 use crate::{
-    Kind, Object, ObjectName, Observed, Report, Writes, diagnosis,
+    Kind, ObjectName, Observed, Report, Writes, diagnosis,
     engine::soon,
     isolation::Pods,
     kinds::{
@@ -61,7 +61,7 @@ pub(super) fn to_read(restore: &ValidatedRestore, observed: &Observed) -> Vec<Ob
 }
 
 const fn is_open(restore: &ValidatedRestore) -> bool {
-    matches!(restore.recorded.phase, None | Some(RestorePhase::Accepted))
+    RestorePhase::is_open(restore.recorded.phase)
 }
 
 pub(super) fn plan(
@@ -71,6 +71,7 @@ pub(super) fn plan(
     now: Timestamp,
 ) -> Report<RestoreStatus> {
     let name = job_name(restore);
+    let source = source(restore, observed);
     let mut objects = Vec::new();
     let mut keep = Vec::new();
     let next = match name.as_ref().map(|name| (name, observed.job(name))) {
@@ -84,9 +85,9 @@ pub(super) fn plan(
                 ),
             })
         }
-        Some((name, None)) => new_job(restore, name, observed).map(|job| {
-            objects.push(Object::from(job));
-            restore.recorded.clone()
+        Some((name, None)) => source.as_ref().map_err(Clone::clone).and_then(|source| {
+            objects.push(new_job(restore, name, source.as_ref(), observed)?.into());
+            Ok(restore.recorded.clone())
         }),
         // A Job whose pod was removed with its answer is deleted, and runs again.
         Some((_, Some(job))) => follow(restore, job, observed, now)
@@ -105,7 +106,7 @@ pub(super) fn plan(
         Err(cause) => (restore.recorded.clone(), cause.into()),
     };
     // The Job may still run, although its Backup was deleted.
-    if let Ok(source) = source(restore, observed) {
+    if let Ok(source) = source {
         let pods = Pods::of(Kind::Restore, &restore.identity.name);
         status.flows = source
             .iter()
@@ -175,16 +176,25 @@ fn source(restore: &ValidatedRestore, observed: &Observed) -> Result<Option<Sour
     Ok(Some(Source {
         volume: volume.to_owned(),
         store,
-        target,
+        // A backup that ends after the search may already contain the damage.
+        target: restore
+            .recorded
+            .backup
+            .clone()
+            .map_or(target, Target::Backup),
     }))
 }
 
-fn new_job(restore: &ValidatedRestore, name: &str, observed: &Observed) -> Result<Job, RootCause> {
+fn new_job(
+    restore: &ValidatedRestore,
+    name: &str,
+    source: Option<&Source>,
+    observed: &Observed,
+) -> Result<Job, RootCause> {
     let owner = &restore.identity;
     let volume = ValidatedVolume::find(&restore.subject, &restore.settings, observed);
     let volume = volume.map_err(|detail| owner.cause(Reason::DependencyMissing, detail))?;
-    let source = source(restore, observed)?;
-    let server = source.as_ref().map(|source| Server {
+    let server = source.map(|source| Server {
         agent: Agent::Volume,
         owner,
         name: name.to_owned(),
@@ -200,11 +210,11 @@ fn new_job(restore: &ValidatedRestore, name: &str, observed: &Observed) -> Resul
                 .claim(&Agent::Volume.server(&source.volume))
                 .is_none()
     };
-    if let Some(Source { volume, .. }) = source.as_ref().filter(lacks_claim) {
+    if let Some(Source { volume, .. }) = source.filter(lacks_claim) {
         return Err(restore.without_store(format!("no claim with backups of '{volume}' exists")));
     }
     let is_search = restore.recorded.phase.is_none();
-    let work = match (server.as_ref().zip(source.as_ref()), &restore.from.old_data) {
+    let work = match (server.as_ref().zip(source), &restore.from.old_data) {
         (Some((server, source)), _) => {
             let work = if is_search {
                 Work::Search
@@ -266,7 +276,10 @@ fn follow(
             ..status(RestorePhase::Succeeded, Some(restores::HAS_RUN.to_owned()))
         }),
         Ok(Outcome::Done(result)) => match recorded.phase {
-            None => Ok(status(RestorePhase::Accepted, None)),
+            None => Ok(RestoreStatus {
+                backup: Some(result),
+                ..status(RestorePhase::Accepted, None)
+            }),
             Some(RestorePhase::Accepted) => ended(RestorePhase::Succeeded, &result),
             Some(_) => Ok(RestoreStatus {
                 discarded: true,

@@ -42,7 +42,9 @@ impl Reconcile for Restore {
             .into_iter()
             .chain(&restore.from.database)
             .chain(&restore.from.volume);
-        let mut names: Vec<_> = subjects.map(|subject| volume::declarer(subject)).collect();
+        let mut names: Vec<_> = subjects
+            .map(|subject| volume::declaring_object(subject))
+            .collect();
         if let Target::Backup(name) = &restore.target {
             names.push(ObjectName::new(Kind::Backup, name));
         }
@@ -50,7 +52,7 @@ impl Reconcile for Restore {
     }
 
     fn target(&self) -> Option<ObjectName> {
-        Some(volume::declarer(self.spec.subject()))
+        Some(volume::declaring_object(self.spec.subject()))
     }
 
     fn unwatched(restore: &ValidatedRestore, observed: &Observed) -> Vec<ObjectName> {
@@ -107,7 +109,7 @@ impl Reconcile for Restore {
         let origin = searched(restore, observed);
         let objects = origin.map_or_else(Vec::new, |origin| origin.objects(observed));
         // The server stays as it is until the Job has ended.
-        let is_open = matches!(status.phase, None | Some(RestorePhase::Accepted));
+        let is_open = RestorePhase::is_open(status.phase);
         status.flows = match Origin::of(restore, observed) {
             _ if !is_open || restore.from.old_data.is_some() => Vec::new(),
             Ok(origin) => origin.flows(),

@@ -6,7 +6,8 @@
 
 use jiff::Timestamp;
 use k8s_openapi::{
-    api::core::v1::PersistentVolumeClaim, apimachinery::pkg::apis::meta::v1::ObjectMeta,
+    api::core::v1::PersistentVolumeClaim,
+    apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time},
 };
 use orlop_crds::{
     Fix, Quantity, Reason, Restore, RootCause,
@@ -18,7 +19,7 @@ use super::ValidatedVolume;
 use crate::{
     Invalid, Kind, ObjectName, Observed,
     kinds::database::{agent::Agent, backup::restores},
-    kube::metadata::annotation,
+    kube::metadata::{annotation, is_of_other_application},
     program::volumes,
     tier::{MENTIONED_FOR, has_source, is_waiting, may_have_data},
 };
@@ -144,12 +145,8 @@ impl ValidatedVolume {
     }
 
     fn open_restores<'a>(&self, observed: &'a Observed) -> impl Iterator<Item = &'a Restore> {
-        self.restores(observed).filter(|restore| {
-            matches!(
-                restores::phase(restore),
-                None | Some(RestorePhase::Accepted)
-            )
-        })
+        self.restores(observed)
+            .filter(|restore| RestorePhase::is_open(restores::phase(restore)))
     }
 
     fn accepted_restore<'a>(&self, observed: &'a Observed) -> Option<&'a Restore> {
@@ -157,25 +154,36 @@ impl ValidatedVolume {
             .find(|restore| restores::phase(restore) == Some(RestorePhase::Accepted))
     }
 
-    /// The Restore without which programs would find the volume empty: one for which the claim was created, or with
-    /// `is_unused` any that has not ended. One that has failed counts as long as none has succeeded.
+    /// The Restore without which programs would find the volume empty. One that has failed counts as long as none
+    /// has succeeded. With `is_unused` all Restores count, and otherwise only those for a claim that was lost.
     pub(crate) fn awaited<'a>(
         &self,
         is_unused: bool,
         observed: &'a Observed,
     ) -> Option<&'a Restore> {
-        if !is_unused {
-            let created = &observed.claim(&self.name)?.metadata.creation_timestamp;
-            return self
-                .accepted_restore(observed)
-                .filter(|restore| restore.metadata.creation_timestamp <= *created);
-        }
-        let is_restored = self
-            .restores(observed)
-            .any(|restore| restores::phase(restore) == Some(RestorePhase::Succeeded));
-        self.open_restores(observed)
-            .next()
-            .or(self.restores(observed).next().filter(|_| !is_restored))
+        let since = if is_unused {
+            None
+        } else {
+            Some(self.awaits_restore_since(observed)?)
+        };
+        let counted = || {
+            self.restores(observed)
+                .filter(|restore| restore.metadata.creation_timestamp >= since)
+        };
+        let is_restored =
+            counted().any(|restore| restores::phase(restore) == Some(RestorePhase::Succeeded));
+        counted()
+            .find(|restore| RestorePhase::is_open(restores::phase(restore)))
+            .or(counted().next().filter(|_| !is_restored))
+    }
+
+    /// The status remembers this, because a Restore that has failed does not show whether the claim was created for it.
+    fn awaits_restore_since(&self, observed: &Observed) -> Option<Time> {
+        self.recorded.awaits_restore_since.clone().or_else(|| {
+            let claim = &observed.claim(&self.name)?.metadata.creation_timestamp;
+            let restore = &self.accepted_restore(observed)?.metadata.creation_timestamp;
+            restore.clone().filter(|_| restore <= claim)
+        })
     }
 
     /// The status without the fields of backups.
@@ -185,9 +193,8 @@ impl ValidatedVolume {
         } = self.recorded.clone();
         // The claim of a deleted application is about to end, and that is no loss of this one.
         let is_own = |claim: &&PersistentVolumeClaim| {
-            let mut owners = claim.metadata.owner_references.iter().flatten();
             claim.metadata.deletion_timestamp.is_none()
-                && owners.all(|owner| owner.kind != self.owner.kind || owner.uid == self.owner.uid)
+                && !is_of_other_application(&claim.metadata, &self.owner.uid)
         };
         let bound = observed
             .claim(&self.name)
@@ -200,6 +207,9 @@ impl ValidatedVolume {
             lost_at: emptied
                 .and_then(|claim| claim.metadata.creation_timestamp.clone())
                 .or(lost_at),
+            awaits_restore_since: self
+                .awaited(false, observed)
+                .and_then(|_| self.awaits_restore_since(observed)),
             uid: bound.and_then(|claim| claim.metadata.uid.clone()).or(uid),
             ..VolumeStatus::default()
         }

@@ -54,7 +54,7 @@ pub(crate) struct ValidatedVolume {
 
 /// The object that declares the subject of a Backup or a Restore: the application for `<application>.<volume>`, and
 /// otherwise the DatabaseTier of that name.
-pub(crate) fn declarer(subject: &str) -> ObjectName {
+pub(crate) fn declaring_object(subject: &str) -> ObjectName {
     match subject.split_once('.') {
         Some((application, _)) => ObjectName::new(Kind::AppPlatform, application),
         None => ObjectName::new(Kind::DatabaseTier, subject),
