@@ -24,6 +24,8 @@ pub(super) fn is_scheduler(program: &Container) -> bool {
             .words()
             .iter()
             .any(|word| word.ends_with("celerybeat"))
+        // The main process of n8n starts its scheduled workflows.
+        || program.image_name().ends_with("n8n") && matches!(program.words()[..], [] | ["start"])
 }
 
 pub(super) fn waits_for_end(program: &Container, task: &Container) -> bool {
@@ -170,8 +172,9 @@ pub(super) fn make_pool(
         .find_map(|number| number.parse().ok());
     spec["concurrency"] = json!(declared.unwrap_or(concurrency));
     spec["scale"] = json!({"max": WORKERS_MAX});
-    // Sidekiq usually has further queues, and often schedules, in a file of its image.
-    if library == "Sidekiq" {
+    // Sidekiq usually has further queues, and often schedules, in a file of its image. NetBox refuses to run a
+    // script or to synchronise a data source while it sees no worker.
+    if library == "Sidekiq" || program.image.contains("netbox") {
         spec["scale"]["min"] = json!(1);
     }
     notes.add(&program.place, format!(
