@@ -7,8 +7,8 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::api::ListParams;
 use orlop_crds::WorkerPool;
 use orlop_suites::{
-    JobLedger, TestNamespace, WAIT_MAX, eventually, figure_seconds, in_namespace, wait_for_reason,
-    with,
+    JobLedger, TestNamespace, WAIT_MAX, eventually, figure, figure_seconds, in_namespace,
+    wait_for_reason, with,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -236,6 +236,9 @@ impl<'a> Pool<'a> {
             Ok(())
         })
         .await?;
+        if self.library == "RQ" {
+            self.requeue_stranded_jobs(old.len()).await?;
+        }
         self.have_run_once(900).await?;
 
         self.add(900..901, LONG_JOB_MILLIS, 0).await?;
@@ -273,16 +276,25 @@ impl<'a> Pool<'a> {
     async fn add(&self, jobs: Range<u32>, millis: u32, delay_secs: u32) -> Result<()> {
         let numbers = [jobs.start, jobs.end - jobs.start, millis, delay_secs]
             .map(|number| number.to_string());
-        let run = ["run", "app/mails", "-n", self.namespace.name(), "--"].into_iter();
-        let arguments: Vec<_> = run
-            .chain(self.command)
-            .chain(numbers.iter().map(String::as_str))
-            .collect();
-        self.namespace
-            .cluster
-            .orlop_succeeds(&arguments)
+        self.console(&numbers.each_ref().map(String::as_str))
             .await
             .map(drop)
+    }
+
+    /// A worker of RQ that is stopped right after it has taken a job leaves that job in RQ's list of taken ones, under
+    /// any orchestrator. The guide names this limit. A job that is missing in another way still fails the test.
+    async fn requeue_stranded_jobs(&self, stopped_workers: usize) -> Result<()> {
+        let stranded = self.console(&["stranded"]).await?.lines().count();
+        figure("job-queues.rq.stranded-in-release", stranded, "jobs");
+        ensure!(stranded <= stopped_workers, "{stranded} jobs were left");
+        Ok(())
+    }
+
+    /// Runs the program of the workers with further arguments, and returns its output.
+    async fn console(&self, further: &[&str]) -> Result<String> {
+        let run = ["run", "app/mails", "-n", self.namespace.name(), "--"];
+        let arguments = [&run[..], &self.command, further].concat();
+        self.namespace.cluster.orlop_succeeds(&arguments).await
     }
 
     async fn have_run_once(&self, jobs: u64) -> Result<()> {
