@@ -23,7 +23,7 @@ pub(crate) struct Args {
     /// Has no effect, because every run is recorded in docs/benchmarks
     #[arg(long = "publish", hide = true)]
     _publish: bool,
-    /// For edge, failover, queues and release: their options, such as `-- --switches 10`
+    /// For edge, failover, job-queues, queues and release: their options, such as `-- --switches 10`
     #[arg(value_name = "OPTION")]
     options: Vec<OsString>,
 }
@@ -38,6 +38,8 @@ enum Benchmark {
     Edge,
     /// Failovers of a database, beside Patroni's defaults and CloudNativePG
     Failover,
+    /// Workers on Redis beside KEDA
+    JobQueues,
     /// Consumers beside KEDA, and after the loss of a node of their broker
     Queues,
     /// Releases under load, beside a Deployment and Argo Rollouts
@@ -53,7 +55,7 @@ impl Args {
         let problem = match self.name {
             name if name != Reshard && self.release => "only `reshard` takes --release",
             Api | Cache | Reshard if !self.options.is_empty() => {
-                "only `edge`, `failover`, `queues` and `release` take further options"
+                "only `edge`, `failover`, `job-queues`, `queues` and `release` take further options"
             }
             _ => return Ok(()),
         };
@@ -146,7 +148,7 @@ pub(crate) fn run(args: &Args) -> anyhow::Result<()> {
         Benchmark::Api | Benchmark::Cache => Some(Profile::Release),
         Benchmark::Edge => Some(EDGE.profile),
         Benchmark::Failover => Some(FAILOVER.profile),
-        Benchmark::Queues => Some(QUEUES.profile),
+        Benchmark::JobQueues | Benchmark::Queues => Some(QUEUES.profile),
         Benchmark::Release => Some(RELEASE.profile),
         Benchmark::Reshard => args.release.then_some(Profile::Release),
     };
@@ -163,7 +165,7 @@ pub(crate) fn run(args: &Args) -> anyhow::Result<()> {
         Benchmark::Cache => cache::bench(rows),
         Benchmark::Edge => compare(EDGE, args, rows),
         Benchmark::Failover => compare(FAILOVER, args, rows),
-        Benchmark::Queues => compare(QUEUES, args, rows),
+        Benchmark::JobQueues | Benchmark::Queues => compare(QUEUES, args, rows),
         Benchmark::Release => compare(RELEASE, args, rows),
         Benchmark::Reshard => soak::reshard(profile, rows),
     })?;

@@ -30,6 +30,8 @@ enum Benchmark {
     Edge(edge::Args),
     /// Failovers of a database, beside Patroni and CloudNativePG
     Failover(failover::Args),
+    /// Workers on Redis beside KEDA
+    JobQueues(queues::Args),
     /// Consumers beside KEDA, and after the loss of a node of their broker
     Queues(queues::Args),
     /// Releases under load: lost requests and times
@@ -42,7 +44,8 @@ async fn main() -> Result<()> {
     let rows = match benchmark {
         Benchmark::Edge(args) => edge::run(&args).await?,
         Benchmark::Failover(args) => failover::run(&args).await?,
-        Benchmark::Queues(args) => queues::run(&args).await?,
+        Benchmark::JobQueues(args) => queues::redis(&args).await?,
+        Benchmark::Queues(args) => queues::brokers(&args).await?,
         Benchmark::Release(args) => release::run(&args).await?,
     };
     let lines = rows

@@ -13,9 +13,7 @@ use kube::{
     api::{DeleteParams, ListParams},
     runtime::wait::await_condition,
 };
-use orlop_suites::{
-    JobLedger, TestNamespace, WAIT_MAX, eventually, observe_for, own_consumer, with,
-};
+use orlop_suites::{JobLedger, TestNamespace, WAIT_MAX, eventually, observe_for, with};
 use serde_json::{Value, json};
 use tokio::time::{Instant, timeout};
 
@@ -60,7 +58,7 @@ pub(super) async fn measure(
         let names = TOOLS.map(|(_, prefix, _)| format!("{prefix}-{round}"));
         let bursts = names.iter().map(|name| burst(namespace, &ledger, name));
         let seconds = try_join_all(bursts).await?;
-        eprintln!("{}, round {round}: {seconds:.1?}", engine.names()[0]);
+        eprintln!("{}, round {round}: {seconds:.1?}", engine.name());
         times.push(seconds);
 
         for name in &names[1..] {
@@ -81,7 +79,7 @@ pub(super) async fn measure(
             let sum: f64 = times.iter().map(|round| round[index][step]).sum();
             rows.push(Row {
                 tool: tool.to_owned(),
-                case: format!("{}: from 0 to {WORKERS} consumers", engine.names()[0]),
+                case: format!("{}: from 0 to {WORKERS} consumers", engine.name()),
                 metric: format!("{metric}, mean of {rounds}"),
                 value: sum / f64::from(rounds),
                 unit: "s",
@@ -96,9 +94,8 @@ async fn start(namespace: &TestNamespace, engine: Engine, rounds: u32) -> Result
     let names = |prefix: &'static str| (0..rounds).map(move |round| format!("{prefix}-{round}"));
     let queues: Vec<_> = TOOLS.iter().flat_map(|it| names(it.1)).collect();
     let pool = |name: String| {
-        let pool = own_consumer(&name, &engine.source(&name));
         with(
-            pool,
+            engine.consumer(&name),
             "/scale",
             json!({"max": WORKERS, "drainWithin": "10s"}),
         )
@@ -108,7 +105,7 @@ async fn start(namespace: &TestNamespace, engine: Engine, rounds: u32) -> Result
     namespace.start(&app).await?;
     let model = deployment(namespace, "orlop-0").await?.spec;
     let pod = json!(model.context("the Deployment has no spec")?.template.spec);
-    namespace.apply(&keda::authentication()).await?;
+    namespace.apply(&keda::authentication(engine)).await?;
     for name in TOOLS[1..].iter().flat_map(|it| names(it.1)) {
         namespace
             .apply(&keda::deployment(&name, pod.clone()))

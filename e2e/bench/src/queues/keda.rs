@@ -52,12 +52,16 @@ pub(super) async fn remove(cluster: &Cluster, folder: &Path) -> Result<()> {
     cluster.kubectl(&delete).await.and(deleted).map(drop)
 }
 
-/// The user and the password of Kafka.
-pub(super) fn authentication() -> Value {
+/// The keys of the binding that KEDA needs. For RabbitMQ it reads the URL from the pod instead.
+pub(super) fn authentication(engine: Engine) -> Value {
+    let keys: &[_] = match engine {
+        Engine::Redis => &["host", "port", "password"],
+        Engine::Kafka | Engine::RabbitMq => &["username", "password"],
+    };
     let entry = |key| json!({"parameter": key, "name": "app-mq-binding", "key": key});
     json!({
-        "apiVersion": "keda.sh/v1alpha1", "kind": "TriggerAuthentication", "metadata": {"name": "kafka"},
-        "spec": {"secretTargetRef": (["username", "password"].map(entry))},
+        "apiVersion": "keda.sh/v1alpha1", "kind": "TriggerAuthentication", "metadata": {"name": "binding"},
+        "spec": {"secretTargetRef": keys.iter().map(entry).collect::<Value>()},
     })
 }
 
@@ -65,7 +69,10 @@ pub(super) fn authentication() -> Value {
 pub(super) fn deployment(name: &str, mut pod: Value) -> Value {
     let variables = pod["containers"][0]["env"].as_array_mut();
     for variable in variables.into_iter().flatten() {
-        if variable["name"] == "ORLOP_QUEUE" || variable["name"] == "KAFKA_GROUP_ID" {
+        if matches!(
+            variable["name"].as_str(),
+            Some("ORLOP_QUEUE" | "KAFKA_GROUP_ID" | "QUEUE")
+        ) {
             variable["value"] = json!(name);
         }
     }
@@ -91,9 +98,14 @@ pub(super) fn scaled_object(
             "hostFromEnv": "AMQP_URL", "queueName": name, "mode": "QueueLength", "value": "10",
         }}),
         Engine::Kafka => {
-            json!({"type": "kafka", "authenticationRef": {"name": "kafka"}, "metadata": {
+            json!({"type": "kafka", "authenticationRef": {"name": "binding"}, "metadata": {
                 "bootstrapServersFromEnv": "KAFKA_BROKERS", "topic": name, "consumerGroup": name,
                 "sasl": "scram_sha512", "offsetResetPolicy": "earliest", "lagThreshold": "10",
+            }})
+        }
+        Engine::Redis => {
+            json!({"type": "redis", "authenticationRef": {"name": "binding"}, "metadata": {
+                "listName": format!("bull:{name}:wait"), "listLength": "10",
             }})
         }
     };

@@ -1,4 +1,4 @@
-//! How soon consumers of RabbitMQ and of Kafka reach their size beside KEDA, and how soon a worker goes on
+//! How soon consumers of RabbitMQ, Kafka and Redis reach their size beside KEDA, and how soon a worker goes on
 //! after the loss of a RabbitMQ node beside a plain client.
 
 mod burst;
@@ -8,7 +8,7 @@ mod node_loss;
 use std::path::PathBuf;
 
 use anyhow::{Result, ensure};
-use orlop_suites::{Cluster, fixture, in_namespace, with};
+use orlop_suites::{Cluster, fixture, in_namespace, own_consumer, with};
 use serde_json::{Value, json};
 
 use crate::result::Row;
@@ -30,52 +30,84 @@ pub(crate) struct Args {
 enum Engine {
     RabbitMq,
     Kafka,
+    /// The library Bull on a cache. It keeps all waiting jobs in one list, which is what KEDA can count.
+    Redis,
 }
 
 impl Engine {
-    /// The name for people, and the fields of the engine, of its list and of a source.
-    fn names(self) -> [&'static str; 4] {
+    fn name(self) -> &'static str {
         match self {
-            Self::RabbitMq => ["RabbitMQ", "rabbitmq", "queues", "queue"],
-            Self::Kafka => ["Kafka", "kafka", "topics", "topic"],
+            Self::RabbitMq => "RabbitMQ",
+            Self::Kafka => "Kafka",
+            Self::Redis => "Bull on Valkey",
         }
     }
 
-    /// An application with a broker, the ledger and these pools. `partitions` is only for Kafka.
+    /// An application with the server `mq`, the ledger and these pools. `partitions` is only for Kafka.
     fn application(
         self,
         (nodes, partitions): (u8, usize),
         queues: &[String],
         pools: Value,
     ) -> Result<Value> {
-        let [_, engine, list, _] = self.names();
-        let declare = |name| match self {
-            Self::RabbitMq => json!({"name": name}),
-            Self::Kafka => json!({"name": name, "partitions": partitions}),
+        let names = queues.iter();
+        let (fixture_name, server) = match self {
+            Self::RabbitMq => {
+                let queues: Value = names.map(|name| json!({"name": name})).collect();
+                ("rabbitmq", json!({"nodes": nodes, "queues": queues}))
+            }
+            Self::Kafka => {
+                let topic = |name| json!({"name": name, "partitions": partitions});
+                let topics: Value = names.map(topic).collect();
+                ("kafka", json!({"nodes": nodes, "topics": topics}))
+            }
+            Self::Redis => return with(fixture("ledger-redis")?, "/spec/workers", pools),
         };
-        let declared: Value = queues.iter().map(declare).collect();
-        let app = with(
-            fixture(&format!("ledger-{engine}"))?,
-            "/spec/workers",
-            pools,
-        )?;
-        let broker = json!({"nodes": nodes, list: declared});
-        with(app, &format!("/spec/brokers/0/{engine}"), broker)
+        let app = fixture(&format!("ledger-{fixture_name}"))?;
+        let app = with(app, &format!("/spec/brokers/0/{fixture_name}"), server)?;
+        with(app, "/spec/workers", pools)
     }
 
     fn source(self, queue: &str) -> Value {
-        let [_, engine, _, field] = self.names();
-        json!({engine: {"broker": "mq", field: queue}})
+        match self {
+            Self::RabbitMq => json!({"rabbitmq": {"broker": "mq", "queue": queue}}),
+            Self::Kafka => json!({"kafka": {"broker": "mq", "topic": queue}}),
+            Self::Redis => json!({"redis": {"cache": "mq", "library": "Bull", "queues": [queue]}}),
+        }
+    }
+
+    /// A pool with the name of its queue, whose program uses a usual library.
+    fn consumer(self, queue: &str) -> Value {
+        let mut pool = own_consumer(queue, &self.source(queue));
+        if self == Self::Redis {
+            pool["args"] = json!(["/app/queues.js", "Bull"]);
+            pool["env"] = json!([{"name": "QUEUE", "value": queue}]);
+        }
+        pool
     }
 }
 
-pub(crate) async fn run(args: &Args) -> Result<Vec<Row>> {
-    const ENGINES: [Engine; 2] = [Engine::RabbitMq, Engine::Kafka];
+pub(crate) async fn brokers(args: &Args) -> Result<Vec<Row>> {
+    let mut rows = beside_keda(args, &[Engine::RabbitMq, Engine::Kafka]).await?;
+    // Kafka has no peer for this, because kafkajs does not always go on by itself.
+    in_namespace("node-loss", async |namespace| {
+        rows.extend(node_loss::measure(namespace, Engine::RabbitMq).await?);
+        Ok(())
+    })
+    .await?;
+    Ok(rows)
+}
+
+pub(crate) async fn redis(args: &Args) -> Result<Vec<Row>> {
+    beside_keda(args, &[Engine::Redis]).await
+}
+
+async fn beside_keda(args: &Args, engines: &[Engine]) -> Result<Vec<Row>> {
     ensure!(args.rounds > 0, "`--rounds` must be at least 1");
     let (cluster, mut rows) = (Cluster::connect().await?, Vec::new());
     let bursts = async {
         keda::install(&cluster, &args.keda, &args.keda_image).await?;
-        for engine in ENGINES {
+        for &engine in engines {
             in_namespace("bursts", async |namespace| {
                 rows.extend(burst::measure(namespace, engine, args.rounds).await?);
                 Ok(())
@@ -86,11 +118,5 @@ pub(crate) async fn run(args: &Args) -> Result<Vec<Row>> {
     };
     let bursts: Result<()> = bursts.await;
     bursts.and(keda::remove(&cluster, &args.keda).await)?;
-    // Kafka has no peer for this, because kafkajs does not always go on by itself.
-    in_namespace("node-loss", async |namespace| {
-        rows.extend(node_loss::measure(namespace, Engine::RabbitMq).await?);
-        Ok(())
-    })
-    .await?;
     Ok(rows)
 }

@@ -58,10 +58,10 @@ pub(super) async fn measure(namespace: &TestNamespace, engine: Engine) -> Result
     }
     let mut rows = Vec::new();
     for (metric, faults) in [("a node is killed", killed), ("a zone is cut", cut)] {
-        eprintln!("{}, {metric}: {faults:.1?}", engine.names()[0]);
+        eprintln!("{}, {metric}: {faults:.1?}", engine.name());
         rows.extend(TOOLS.iter().enumerate().map(|(index, (tool, _))| Row {
             tool: (*tool).to_owned(),
-            case: format!("{}: longest time without a job", engine.names()[0]),
+            case: format!("{}: longest time without a job", engine.name()),
             metric: format!("{metric}, {} times", faults.len()),
             value: faults.iter().map(|it| it[index]).fold(0.0, f64::max),
             unit: "s",
