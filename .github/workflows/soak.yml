@@ -32,6 +32,7 @@ jobs:
         # A test of xtask compares this list with the names of `cargo xtask soak`.
         name:
         - api
+        - apps
         - brokers
         - cache
         - cache-faults

@@ -1,6 +1,6 @@
 //! Shell scripts that build the examples and check code, with Node and Python from conda-forge.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 use std::{env, iter};
@@ -25,13 +25,7 @@ pub(crate) fn check(folder: &Path, script: &str, arguments: &[&str]) -> Result<(
 
 /// A script that runs in the folder, and ends at the first failed command.
 pub(crate) fn shell(folder: &Path, script: &str, progress: Progress) -> Result<Command> {
-    let tools = conda::install(
-        &workspace::root(),
-        "storefront-tools",
-        &TOOLS,
-        progress,
-        |_| Ok(()),
-    )?;
+    let tools = tools(progress)?;
     let path = env::var_os("PATH").unwrap_or_default();
     let path = env::join_paths(iter::once(tools.join("bin")).chain(env::split_paths(&path)))?;
     let mut shell = Command::new("sh");
@@ -41,4 +35,10 @@ pub(crate) fn shell(folder: &Path, script: &str, progress: Progress) -> Result<C
         .env("PATH", path)
         .env("NEXT_TELEMETRY_DISABLED", "1");
     Ok(shell)
+}
+
+/// Installs Node and Python, and returns the folder whose `bin` has them.
+pub(crate) fn tools(progress: Progress) -> Result<PathBuf> {
+    let root = workspace::root();
+    conda::install(&root, "storefront-tools", &TOOLS, progress, |_| Ok(()))
 }

@@ -51,17 +51,16 @@ fn configuration(definition: &Definition, layers: &[&Layer]) -> Result<Value> {
         .iter()
         .map(|port| (format!("{port}/tcp"), json!({})))
         .collect();
-    let user = definition.user;
-    Ok(json!({
+    let mut configuration = json!({
         "architecture": Architecture::of_this_machine()?.name(),
         "os": "linux",
         "created": "1970-01-01T00:00:00Z",
         "config": {
-            "User": format!("{user}:{user}"),
+            "User": definition.user,
             "Env": definition.env,
             "Entrypoint": definition.entrypoint,
             "ExposedPorts": ports,
-            "WorkingDir": "/",
+            "WorkingDir": definition.working_dir.as_deref().unwrap_or("/"),
             "StopSignal": definition.stop_signal,
             "Labels": {
                 "org.opencontainers.image.title": definition.name,
@@ -73,7 +72,11 @@ fn configuration(definition: &Definition, layers: &[&Layer]) -> Result<Value> {
             "type": "layers",
             "diff_ids": layers.iter().map(|layer| &layer.diff_id).collect::<Vec<_>>(),
         },
-    }))
+    });
+    if !definition.args.is_empty() {
+        configuration["config"]["Cmd"] = json!(definition.args);
+    }
+    Ok(configuration)
 }
 
 fn pack(image: &Image, configuration: &[u8], layers: &[&Layer]) -> Result<Vec<u8>> {
@@ -129,7 +132,7 @@ mod tests {
             &Layer::of_tar(top.to_vec()),
         ];
         let definition = Definition {
-            user: 7,
+            user: "7:7".into(),
             stop_signal: "SIGQUIT".into(),
             ports: vec![80],
             aliases: vec!["server:1".into()],

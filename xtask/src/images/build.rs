@@ -35,7 +35,7 @@ pub(super) fn files(
         })?;
         fs::rename(unfinished, &finished)?;
     }
-    below(&finished, Path::new("app"))
+    below(&finished, build.to.as_deref().unwrap_or(Path::new("app")))
 }
 
 /// Hash of the command, and of the names and contents of its inputs.

@@ -26,8 +26,13 @@ pub(super) struct Definition {
     pub(super) binaries: Vec<Binary>,
     pub(super) libraries: Vec<Libraries>,
     pub(super) build: Option<Build>,
-    pub(super) user: u32,
+    pub(super) folders: Vec<Folder>,
+    /// As `USER` in a Dockerfile: a name or a number, and optionally a group.
+    pub(super) user: String,
+    pub(super) working_dir: Option<String>,
     pub(super) entrypoint: Vec<String>,
+    /// The arguments of the entry point, unless a container has its own.
+    pub(super) args: Vec<String>,
     /// Environment variables, as `NAME=value`.
     pub(super) env: Vec<String>,
     pub(super) stop_signal: String,
@@ -43,6 +48,15 @@ pub(super) struct File {
     pub(super) from: PathBuf,
     pub(super) to: PathBuf,
     pub(super) mode: u32,
+}
+
+/// A folder in which a user and its group may write. Everything else in an image belongs to root.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Folder {
+    pub(super) path: PathBuf,
+    pub(super) user: u64,
+    pub(super) group: u64,
 }
 
 /// A program of this workspace. Its path in the image is `/usr/local/bin/NAME`.
@@ -81,8 +95,10 @@ pub(super) enum Manager {
 pub(super) struct Build {
     /// The folder in which the command runs. Relative or absolute as in a [`File`].
     pub(super) from: PathBuf,
-    /// For `sh`, with Node and Python in its path. It fills the folder `$OUTPUT`, which becomes `/app`.
+    /// For `sh`, with Node and Python in its path. It fills the folder `$OUTPUT`.
     pub(super) command: String,
+    /// The path of that folder in the image, which is empty for the root. Default: `app`.
+    pub(super) to: Option<PathBuf>,
     /// The files and folders whose change repeats the command, relative to `from`.
     pub(super) inputs: Vec<PathBuf>,
 }
@@ -156,7 +172,13 @@ struct Own {
     #[serde(default)]
     libraries: Vec<Libraries>,
     build: Option<Build>,
+    #[serde(default)]
+    folders: Vec<Folder>,
+    user: Option<String>,
+    working_dir: Option<String>,
     entrypoint: Vec<String>,
+    #[serde(default)]
+    args: Vec<String>,
     #[serde(default)]
     env: BTreeMap<String, String>,
     stop_signal: String,
@@ -182,7 +204,11 @@ fn complete(
         binaries,
         mut libraries,
         build,
+        folders,
+        user,
+        working_dir,
         entrypoint,
+        args,
         env,
         stop_signal,
         ports,
@@ -195,15 +221,10 @@ fn complete(
     let keep = patterns(common.keep.iter().chain(&keep))?;
     let leave_out = patterns(leave_out.iter())?;
     let env = common.env.iter().chain(&env).collect::<BTreeMap<_, _>>();
-    let files = common
-        .files
-        .iter()
-        .chain(&files)
-        .map(|file| File {
-            from: directory.join(&file.from),
-            ..file.clone()
-        })
-        .collect();
+    let mut files = [common.files.clone(), files].concat();
+    for file in &mut files {
+        file.from = directory.join(&file.from);
+    }
     for listed in &mut libraries {
         listed.from = directory.join(&listed.from);
     }
@@ -222,8 +243,11 @@ fn complete(
             from: directory.join(&it.from),
             ..it
         }),
-        user: common.user,
+        folders,
+        user: user.unwrap_or_else(|| format!("{0}:{0}", common.user)),
+        working_dir,
         entrypoint,
+        args,
         env: env
             .into_iter()
             .map(|(name, value)| format!("{name}={value}"))
@@ -318,7 +342,7 @@ pub(super) mod tests {
             server.keep.iter().map(Pattern::as_str).collect::<Vec<_>>(),
             ["tmp", "srv/*"]
         );
-        assert_eq!(server.user, 7);
+        assert_eq!(server.user, "7:7");
         assert_eq!(server.env, ["HOME=/srv", "PATH=/bin"]);
     }
 
@@ -342,11 +366,14 @@ pub(super) mod tests {
                 "orlop-api",
                 "orlop-cache",
                 "orlop-edge",
+                "orlop-fixture-airflow",
                 "orlop-fixture-celery",
                 "orlop-fixture-jobs",
                 "orlop-fixture-mailer",
                 "orlop-fixture-miniflux",
                 "orlop-fixture-mongodb",
+                "orlop-fixture-n8n",
+                "orlop-fixture-netbox",
                 "orlop-fixture-page",
                 "orlop-fixture-queues",
                 "orlop-fixture-revision",

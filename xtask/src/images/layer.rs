@@ -11,7 +11,7 @@ use glob::{MatchOptions, Pattern};
 use sha2::{Digest, Sha256};
 use tar::{EntryType, Header};
 
-use super::definition::{Definition, File};
+use super::definition::{Definition, File, Folder};
 use super::programs::Programs;
 
 /// A tar with its hash.
@@ -38,6 +38,10 @@ impl Layer {
         let mut tree = Tree::default();
         for File { from, to, mode } in &definition.files {
             tree.insert(to.clone(), Node::file(read(from)?, *mode));
+        }
+        for Folder { path, user, group } in &definition.folders {
+            let (user, group) = (*user, *group);
+            tree.insert(path.clone(), Node::OwnedDirectory { user, group });
         }
         for binary in &definition.binaries {
             let program = programs
@@ -121,6 +125,7 @@ pub(super) fn is_within(path: &Path, patterns: &[Pattern]) -> bool {
 #[derive(Clone, Debug)]
 enum Node {
     Directory { mode: u32 },
+    OwnedDirectory { user: u64, group: u64 },
     File { mode: u32, bytes: Arc<[u8]> },
     Link { target: PathBuf },
 }
@@ -191,6 +196,14 @@ impl Tree {
                 Node::Directory { mode } => {
                     header.set_entry_type(EntryType::Directory);
                     header.set_mode(*mode);
+                    header.set_size(0);
+                    tar.append_data(&mut header, path, std::io::empty())
+                }
+                Node::OwnedDirectory { user, group } => {
+                    header.set_entry_type(EntryType::Directory);
+                    header.set_mode(0o775);
+                    header.set_uid(*user);
+                    header.set_gid(*group);
                     header.set_size(0);
                     tar.append_data(&mut header, path, std::io::empty())
                 }

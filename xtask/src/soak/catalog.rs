@@ -4,13 +4,15 @@ use super::{Kind, Soak, variants};
 use crate::cargo::Profile;
 use crate::cluster::packages;
 use crate::test::{AT_ONCE, Needs, Priority, disruptions_of_broker};
-use crate::{cargo, conda, delivery, up, workspace};
+use crate::{cargo, conda, delivery, script, up, workspace};
 
 /// The soaks, as the command line and the scheduled workflow name them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(super) enum Name {
     /// The API with client libraries, generators and conformance suites
     Api,
+    /// n8n, Airflow and NetBox, from a Compose file through a release under load to a restore
+    Apps,
     /// RabbitMQ and Kafka with cut zones and killed nodes, own consumers, external brokers
     Brokers,
     /// The cache proxy with client libraries and a long history
@@ -73,6 +75,7 @@ impl Name {
     pub(super) fn kind(self) -> Kind {
         match self {
             Self::Api => Kind::Api,
+            Self::Apps => Kind::Tests(&APPS),
             Self::Brokers => Kind::Tests(&BROKERS),
             Self::Cache => Kind::Cache,
             Self::CacheFaults => Kind::Tests(&CACHE_FAULTS),
@@ -113,6 +116,18 @@ pub(super) const LIVE: Soak = Soak {
     variables: &[],
     prepare: |_, _| Ok(Vec::new()),
     images: Some(Profile::Dev),
+};
+
+const APPS: Soak = Soak {
+    tests: &["stories::applications::"],
+    prepare: |_, progress| {
+        let images = ["n8n", "airflow", "netbox"].map(|name| format!("orlop.dev/fixture-{name}:1"));
+        up::with_images_of(&images.join(" "), Profile::Dev)?;
+        packages::ensure(&[("patch", "/usr/bin/patch")], progress)?;
+        let node = script::tools(progress)?.join("bin/node");
+        Ok(vec![("ORLOP_NODE".to_owned(), node.display().to_string())])
+    },
+    ..LIVE
 };
 
 const BROKERS: Soak = Soak {

@@ -54,6 +54,10 @@ fn files_of_live_tests(start: &str) -> Option<String> {
 fn subject(name: Name) -> &'static str {
     match name {
         Name::Api => "runtime-services/api runtime-services/descriptions operator/cli/src/client*",
+        Name::Apps => {
+            "e2e/apps operator/cli/src/import operator/job-queues operator/plan/src/kinds/volume
+             operator/plan/src/kinds/worker operator/plan/src/program"
+        }
         Name::Brokers => {
             "operator/plan/src/kinds/broker operator/plan/src/kinds/worker runtime-services/kafka
              operator/plan/src/protocols/rabbitmq operator/plan/src/protocols/kafka* operator/plan/src/tier

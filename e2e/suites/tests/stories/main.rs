@@ -2,6 +2,7 @@
 
 mod admission;
 mod application_jobs;
+mod applications;
 mod at_rest;
 mod broker;
 mod broker_cluster;
