@@ -98,6 +98,7 @@ pub(super) fn convert(mut project: Project, notes: &Notes) -> Result<(Value, Vec
     application.choose_lists();
     application.add_volumes();
     application.add_migration();
+    application.warn_of_root();
 
     for (_, volume) in project.rest.take("volumes").entries() {
         let mut volume = volume.clone();
@@ -253,9 +254,7 @@ impl Application<'_> {
                 ports,
                 ..
             } = &mut self.programs[index];
-            let is_task =
-                roles::is_migration(container) || container.rest.text_of("restart") == Some("no");
-            if is_awaited || is_task && !ports.has_clients() {
+            if is_awaited || roles::is_task(container) && !ports.has_clients() {
                 *list = "jobs";
                 remove(spec, "probes");
                 container.rest.take("restart");
@@ -298,6 +297,17 @@ impl Application<'_> {
                 }] = json!(format!("{seconds}s"));
             }
             container.rest.report_rest("", notes);
+        }
+    }
+
+    /// Docker starts an image without a user as root, and Kubernetes then refuses to start it here.
+    fn warn_of_root(&self) {
+        let mut programs = self.programs.iter();
+        if let Some(first) = programs.find(|program| program.spec["runAsUser"].is_null()) {
+            self.notes.add(
+                &first.container.place,
+                "this image, like any other, does not start if it names no user: set `runAsUser` then, to 0 if it needs root",
+            );
         }
     }
 

@@ -26,6 +26,8 @@ pub(super) struct Container {
     pub(super) command: Vec<String>,
     pub(super) environment: Item,
     pub(super) depends_on: Item,
+    /// Whether Docker starts it again whenever it ends.
+    pub(super) is_restarted: bool,
     /// The keys that no step has taken yet.
     pub(super) rest: Item,
 }
@@ -102,7 +104,8 @@ impl Container {
         let hosts = [service].into_iter().chain(further).collect();
         rest.take("container_name");
         // That is what Kubernetes does.
-        if matches!(rest.text_of("restart"), Some("always" | "unless-stopped")) {
+        let is_restarted = matches!(rest.text_of("restart"), Some("always" | "unless-stopped"));
+        if is_restarted {
             rest.take("restart");
         }
         let entrypoint = rest.take("entrypoint");
@@ -120,6 +123,7 @@ impl Container {
             command,
             environment: rest.take("environment"),
             depends_on: rest.take("depends_on"),
+            is_restarted,
             rest,
         })
     }
@@ -153,13 +157,18 @@ impl Container {
         self.words().iter().any(|word| words.contains(word))
     }
 
+    /// Whether a part of its name is one of these words, such as `init` in `db-init`.
+    pub(super) fn is_called(&self, words: &[&str]) -> bool {
+        self.name.split('-').any(|part| words.contains(&part))
+    }
+
     pub(super) fn depends_on(&self, other: &Self) -> Option<&Item> {
         self.depends_on.entry(other.hosts.first()?)
     }
 
     pub(super) fn add_user(&mut self, spec: &mut Value, notes: &Notes) {
         let item = self.rest.take("user");
-        let Some(text) = item.text().filter(|text| !text.is_empty()) else {
+        let Some(text) = item.text().filter(|text| !matches!(*text, "" | ":")) else {
             let is_official = !self
                 .image
                 .trim_start_matches("docker.io/")

@@ -309,12 +309,30 @@ impl<'a> Environment<'a> {
             self.mention(name, address, tier, place);
             return self.bound(name, tier, key);
         }
+        let value = &self.with_new_hosts(name, value);
         Some(match self.rewritten(name, value, place, values) {
             Ok(text) => json!({"name": name, "value": text}),
             Err(secret) => {
                 json!({"name": name, "secretKeyRef": values.secret(name, secret.as_bytes())})
             }
         })
+    }
+
+    /// Frameworks such as Django only answer to the hosts in a list, and other programs now call this one by the name
+    /// of its Service.
+    fn with_new_hosts(&self, name: &str, value: &str) -> String {
+        let separator = if value.contains(' ') && !value.contains(',') {
+            ' '
+        } else {
+            ','
+        };
+        let mut listed = value.split(separator).map(str::trim);
+        if without_ending(name, &["ALLOWED_HOSTS", "TRUSTED_DOMAINS"]).is_some()
+            && let Some(server) = listed.find_map(|host| self.neighbour(host))
+        {
+            return format!("{value}{separator}{}-{}", self.application, server.name);
+        }
+        value.to_owned()
     }
 
     fn words(&mut self, words: &[String], values: &mut Values) -> Vec<Value> {

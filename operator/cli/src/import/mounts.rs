@@ -171,7 +171,14 @@ fn of_source(
         dropped(&"it seems to have the source code, which belongs in the image");
         return None;
     }
-    let is_file = path.is_file() || !path.exists() && path.extension().is_some();
+    // The dot in `data_v1.2` begins no extension.
+    let has_extension = path.extension().is_some_and(|ending| {
+        ending
+            .as_encoded_bytes()
+            .first()
+            .is_some_and(u8::is_ascii_alphabetic)
+    });
+    let is_file = path.is_file() || !path.exists() && has_extension;
     if is_bound && (is_read_only || is_file) {
         match copied(&path, values) {
             Ok(content) => {
@@ -302,6 +309,9 @@ pub(super) fn volumes(
             Content::Other(field, source) => (*field, source.clone()),
             Content::Data(source) => {
                 notes.add(place, format!("guess: {SIZE} are enough for {path}, which starts without your files and without those of the image"));
+                if path.starts_with("/var/lib/postgresql") {
+                    notes.add(place, "this seems to be a PostgreSQL: as an entry of `databases` it can have backups and standbys");
+                }
                 match shared.get(source) {
                     Some(folder) => ("shared", json!({"name": SHARED_VOLUME, "folder": folder})),
                     None => ("claim", json!({"size": SIZE})),

@@ -19,7 +19,9 @@ const RQ_SWITCHES: [&str; 8] = [
 
 /// A scheduler would send each task twice while two revisions run.
 pub(super) fn is_scheduler(program: &Container) -> bool {
-    program.runs(&["celery"]) && program.runs(&["beat", "--beat", "-B"])
+    program.is_called(&["beat", "celerybeat"])
+        || program.runs(&["beat"])
+        || program.runs(&["celery"]) && program.runs(&["--beat", "-B"])
         || program
             .words()
             .iter()
@@ -41,6 +43,13 @@ pub(super) fn is_migration(program: &Container) -> bool {
             .words()
             .last()
             .is_some_and(|word| word.ends_with("migrate") && !word.starts_with('-'))
+}
+
+/// Whether a program ends by itself. As a service, it would be started again and again.
+pub(super) fn is_task(program: &Container) -> bool {
+    is_migration(program)
+        || program.rest.text_of("restart") == Some("no")
+        || !program.is_restarted && program.is_called(&["bootstrap", "init", "seed", "setup"])
 }
 
 /// The values of an option, as in `-Q a,b`, `-Qa` or `--queues=a`.

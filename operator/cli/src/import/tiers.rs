@@ -65,6 +65,9 @@ pub(super) fn why_needless(container: &Container, has_kafka: bool) -> Option<&'s
             Some("the edge routes the requests; its certificates and middlewares are not converted")
         }
         "zookeeper" | "cp-zookeeper" if has_kafka => Some("Orlop's Kafka needs no ZooKeeper"),
+        _ if only_changes_owners(container) => {
+            Some("Kubernetes lets the user of each program write to its volumes")
+        }
         _ => (Engine::of(container).is_some()
             && container.runs(&CLIENTS)
             && !container.runs(&SERVERS))
@@ -72,6 +75,19 @@ pub(super) fn why_needless(container: &Container, has_kafka: bool) -> Option<&'s
             "it seems to set up or back up a data service; add a job if Orlop does not do its work",
         ),
     }
+}
+
+fn only_changes_owners(container: &Container) -> bool {
+    let line = [&container.entrypoint[..], &container.command]
+        .concat()
+        .join(" ");
+    let script = line
+        .split_once("sh -c ")
+        .map_or(&*line, |(_, script)| script);
+    let mut programs = script
+        .split(['&', '|', ';', '\n'])
+        .filter_map(|command| command.split_whitespace().next());
+    container.runs(&["chown"]) && programs.all(|program| ["chmod", "chown"].contains(&program))
 }
 
 /// The list of the application for the tier, and its entry there.
@@ -124,13 +140,11 @@ pub(super) fn convert(
 
 fn postgres(container: &Container, notes: &Notes) -> Value {
     let mut settings = json!({});
+    let options = container.environment.text_of("POSTGRES_INITDB_ARGS");
+    let has_locale =
+        options.is_some_and(|options| options.contains("locale") || options.contains("--lc-"));
     // Alpine's C library sorts by code points, as Orlop does by default.
-    if !container.image.contains("alpine")
-        && container
-            .environment
-            .entry("POSTGRES_INITDB_ARGS")
-            .is_none()
-    {
+    if !container.image.contains("alpine") && !has_locale {
         settings["locale"] = json!("en-US");
         notes.add(
             &container.place,
@@ -140,11 +154,13 @@ fn postgres(container: &Container, notes: &Notes) -> Value {
     if container.image.contains("pgvector") {
         settings["extensions"] = json!(["vector"]);
     }
-    if container.image_name() == "postgis" {
-        notes.add(
-            &container.place,
-            "Orlop's image lacks PostGIS: set `postgres.image` and `extensions`",
-        );
+    for (part, extension) in [("postgis", "PostGIS"), ("vectorchord", "VectorChord")] {
+        if container.image.contains(part) {
+            notes.add(
+                &container.place,
+                format!("Orlop's image lacks {extension}: set `postgres.image` and `extensions`"),
+            );
+        }
     }
     settings
 }

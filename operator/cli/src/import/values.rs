@@ -8,10 +8,10 @@ use serde_json::{Map, Value, json};
 use super::{addresses, container::Names};
 
 /// Endings of the words that make the name of a variable or an option that of a secret.
-const SECRET_WORDS: &str = "AUTH AUTHORIZATION CREDENTIAL CREDENTIALS DSN KEY KEYS PASS PASSPHRASE PASSWD PASSWORD PEPPER PW PWD SALT SECRET \
+const SECRET_WORDS: &str = "AUTH AUTHORIZATION CREDENTIAL CREDENTIALS CREDS DSN KEY KEYS PASS PASSPHRASE PASSWD PASSWORD PEPPER PW PWD SALT SECRET \
     SECRETS TOKEN TOKENS";
 /// Last words of names that only describe a secret, such as `TOKEN_TTL`.
-const SETTING_WORDS: &str = "ALGORITHM BACKEND BACKENDS DAYS DIR EXPIRY FILE HEADER HOST LENGTH LIFETIME MANAGER METHOD MINUTES MODE \
+const SETTING_WORDS: &str = "ALGORITHM BACKEND BACKENDS DAYS DIR EXPIRY FILE HEADER HOST LENGTH LIFETIME LIMIT MANAGER METHOD MINUTES MODE \
     NAME PATH PORT PREFIX SECONDS TIMEOUT TTL TYPE URL USER USERNAME";
 
 pub(super) type Files = BTreeMap<String, Vec<u8>>;
@@ -39,7 +39,7 @@ fn is_secret_name(name: &str) -> bool {
         .collect();
     words
         .iter()
-        .any(|word| SECRET_WORDS.split(' ').any(|secret| word.ends_with(secret)))
+        .any(|word| *word == "IV" || SECRET_WORDS.split(' ').any(|secret| word.ends_with(secret)))
         && SETTING_WORDS
             .split(' ')
             .all(|setting| words.last() != Some(&setting))

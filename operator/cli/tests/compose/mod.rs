@@ -134,6 +134,7 @@ services:
       CHECK: curl -u me:hiddenC http://localhost
       PING: mysqladmin ping -phidden
       FLUSH: redis-cli -a hiddenD flushdb
+      CREDS_IV: hiddenE
       TOKEN_TTL: visible
 "#;
     let (manifest, notes) = import(&Folder::new("import-passwords"), &[("compose.yaml", file)]);
@@ -200,6 +201,41 @@ fn a_worker_gets_the_queues_of_its_command_however_they_are_written() {
             "{manifest}"
         );
     }
+}
+
+#[test]
+fn names_and_commands_show_schedulers_tasks_and_needless_containers() {
+    let file = "
+services:
+  web:
+    image: acme/web
+    ports: ['80:80']
+    environment: {ALLOWED_HOSTS: 'localhost,web'}
+    volumes: ['./data_v1.2:/data']
+    depends_on: {owners: {condition: service_completed_successfully}}
+  owners: {image: busybox, command: sh -c 'chown -R 1000 /data && chmod g+w /data', volumes: ['./data_v1.2:/data']}
+  clock: {image: acme/web, command: [/start.sh, beat]}
+  flows: {image: n8nio/n8n}
+  init: {image: acme/web, command: /init.sh}
+  db: {image: postgres, environment: {POSTGRES_INITDB_ARGS: --data-checksums}}";
+    let (manifest, _) = import(&Folder::new("import-roles"), &[("compose.yaml", file)]);
+    let spec = spec(&manifest);
+    let services = spec["services"].as_array().unwrap().iter();
+    let single: Value = services
+        .map(|service| json!([service["name"], service["singleInstance"]]))
+        .collect();
+    let web = &spec["services"][0];
+    assert_eq!(
+        json!([
+            single,
+            spec["jobs"][0]["name"],
+            web["env"][0]["value"],
+            web["volumes"][0]["claim"],
+            spec["databases"][0]["postgres"]
+        ]),
+        json!([[["web", null], ["clock", true], ["flows", true]], "init", "localhost,web,shop-web", {"size": "10Gi"}, {"locale": "en-US"}]),
+        "{manifest}"
+    );
 }
 
 #[test]
