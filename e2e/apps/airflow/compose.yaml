@@ -16,17 +16,19 @@ x-airflow: &airflow
     AIRFLOW__CELERY__RESULT_BACKEND: db+postgresql://airflow:only-for-compose@postgres/airflow
     AIRFLOW__CELERY__BROKER_URL: redis://redis:6379/0
     AIRFLOW__DAG_PROCESSOR__REFRESH_INTERVAL: "10"
+    # The default of five seconds is too short on two busy cores.
+    AIRFLOW__WORKERS__EXECUTION_API_TIMEOUT: "60"
   volumes:
     - ./dags:/opt/airflow/dags
     - logs:/opt/airflow/logs
     - results:/opt/airflow/results
   depends_on:
-    init: {condition: service_completed_successfully}
+    init: { condition: service_completed_successfully }
 
 services:
   postgres:
     image: postgres:17
-    environment: {POSTGRES_USER: airflow, POSTGRES_PASSWORD: only-for-compose}
+    environment: { POSTGRES_USER: airflow, POSTGRES_PASSWORD: only-for-compose }
     volumes: ["database:/var/lib/postgresql/data"]
   redis:
     image: redis:7
@@ -50,6 +52,6 @@ services:
   worker:
     <<: *airflow
     command: celery worker --concurrency 2
-    deploy: {replicas: 2}
+    deploy: { replicas: 2 }
 
-volumes: {database: {}, logs: {}, results: {}}
+volumes: { database: {}, logs: {}, results: {} }

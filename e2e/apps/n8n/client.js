@@ -36,7 +36,12 @@ const data = async (path, token, body) => (await (await send(path, { Cookie: tok
 
 main({
   async 'set-up'() {
-    const owner = { email: 'owner@example.com', firstName: 'Test', lastName: 'Owner', password: 'Only4tests' };
+    const owner = {
+      email: 'owner@example.com',
+      firstName: 'Test',
+      lastName: 'Owner',
+      password: 'Only4tests',
+    };
     const token = (await send('/rest/owner/setup', {}, owner)).headers.getSetCookie()[0].split(';')[0];
     const credential = await data('/rest/credentials', token, {
       name: 'webhook',

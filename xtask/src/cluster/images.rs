@@ -18,8 +18,8 @@ use crate::command::{output, run};
 use crate::go;
 use crate::progress::Progress;
 
-/// One gigabyte needed half a minute on a busy disk.
-const IMPORT_LIMIT: Duration = Duration::from_mins(5);
+/// The 140,000 files of n8n needed more than five minutes on a busy machine.
+const IMPORT_LIMIT: Duration = Duration::from_mins(20);
 const QUERY_LIMIT: Duration = Duration::from_secs(30);
 /// Label of an image with the digest of its archive.
 const LABEL: &str = "orlop.dev/archive";

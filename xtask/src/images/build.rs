@@ -12,8 +12,8 @@ use super::libraries::below;
 use crate::progress::Progress;
 use crate::{command, folder, script};
 
-/// For the downloads and a production build of Next.js on two busy cores.
-const LIMIT: Duration = Duration::from_mins(20);
+/// For the 2,400 packages of n8n on two busy cores.
+const LIMIT: Duration = Duration::from_mins(40);
 
 /// Runs the command unless `store` has its result, and returns the files for the image `name`.
 pub(super) fn files(

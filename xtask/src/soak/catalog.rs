@@ -127,6 +127,8 @@ const APPS: Soak = Soak {
         let node = script::tools(progress)?.join("bin/node");
         Ok(vec![("ORLOP_NODE".to_owned(), node.display().to_string())])
     },
+    // Each of them waits twice for idle workers.
+    at_once: 3,
     ..LIVE
 };
 

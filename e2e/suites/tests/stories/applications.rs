@@ -15,8 +15,10 @@ use orlop_suites::{
 };
 use tokio::{process::Command, time::Instant};
 
-/// The first migration of NetBox takes minutes on two cores.
-const STEP_MAX: Duration = Duration::from_mins(20);
+/// The first migration of NetBox takes ten minutes of one slow core.
+const START_MAX: Duration = Duration::from_mins(40);
+/// Several programs of Python or Node start at once.
+const STEP_MAX: Duration = Duration::from_mins(10);
 const LINES_BY_HAND_MAX: usize = 10;
 const BURST: u32 = 6;
 /// Jobs take five seconds, so at least one runs at any moment of a release.
@@ -106,7 +108,7 @@ impl<'a> Application<'a> {
     }
 
     async fn apply(&self) -> Result<()> {
-        let apply = "orlop apply -f values.yaml -f app.yaml --wait --timeout 19m";
+        let apply = "orlop apply -f values.yaml -f app.yaml --wait --timeout 39m";
         self.shell(apply).await.map(drop)
     }
 
@@ -259,7 +261,11 @@ impl<'a> Application<'a> {
             .arg(format!(
                 r#"orlop() {{ command orlop -n "$NAMESPACE" "$@"; }}; {script}"#
             ));
-        Ok(cluster.run(bash, script, STEP_MAX).await?.trim().to_owned())
+        Ok(cluster
+            .run(bash, script, START_MAX)
+            .await?
+            .trim()
+            .to_owned())
     }
 
     fn folder(&self) -> PathBuf {
