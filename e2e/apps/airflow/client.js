@@ -9,7 +9,7 @@ main({
   async 'set-up'() {
     // As the guide to moving describes it for the files of a shared volume.
     const dags = execFileSync('tar', ['-C', `${__dirname}/dags`, '-c', '.']);
-    run('airflow/web', ['tar', '-C', '/opt/airflow/dags', '-x', '--no-overwrite-dir'], dags);
+    run('airflow/web', ['tar', '-C', '/opt/airflow/dags', '-x', '--strip-components=1'], dags);
     const token = (await (await send('/auth/token')).json()).access_token;
     await api('/variables', token, { key: 'folder', value: '/opt/airflow/results' });
     return token;
