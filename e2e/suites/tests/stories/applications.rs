@@ -21,7 +21,7 @@ const START_MAX: Duration = Duration::from_mins(40);
 const STEP_MAX: Duration = Duration::from_mins(10);
 const LINES_BY_HAND_MAX: usize = 10;
 const BURST: u32 = 6;
-/// Jobs take five seconds, so at least one runs at any moment of a release.
+/// Jobs take five seconds, so the workers are busy during nearly all of a release.
 const BETWEEN_JOBS: Duration = Duration::from_secs(4);
 
 macro_rules! applications {

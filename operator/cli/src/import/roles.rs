@@ -182,7 +182,7 @@ pub(super) fn make_pool(
     spec["concurrency"] = json!(declared.unwrap_or(concurrency));
     spec["scale"] = json!({"max": WORKERS_MAX});
     // Sidekiq usually has further queues, and often schedules, in a file of its image. NetBox refuses to run a
-    // script or to synchronise a data source while it sees no worker.
+    // script while it sees no worker.
     if library == "Sidekiq" || program.image.contains("netbox") {
         spec["scale"]["min"] = json!(1);
     }
