@@ -26,6 +26,7 @@ use crate::{
     manifest::{self, Manifest, Manifests},
     object::StoredObject,
     plan::SavedPlan,
+    render,
 };
 
 pub(crate) const FIELD_MANAGER: &str = "orlop-cli";
@@ -80,6 +81,8 @@ pub(crate) async fn run(args: &Apply, connection: &Connection) -> Result<(), Fai
             args.timeout,
         )
         .await?;
+    } else {
+        render::warn_of_mistake(&manifests, connection.namespace.as_deref());
     }
     Ok(())
 }

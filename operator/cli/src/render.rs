@@ -11,8 +11,8 @@ use serde_json::Value;
 
 use crate::{
     Failure,
-    args::{Connection, Render},
-    manifest::{self, Other, When},
+    args::{CLUSTER_DOMAIN, Connection, REGISTRY, Render},
+    manifest::{self, Manifests, Other, When},
     output, patroni,
 };
 
@@ -24,12 +24,37 @@ const PASSES_MAX: usize = 5;
 
 pub(crate) fn run(args: &Render, connection: &Connection) -> Result<(), Failure> {
     let manifests = manifest::read(&args.files.files)?;
-    let settings = Settings {
-        cluster_domain: args.cluster_domain.clone(),
-        images: Images::of(&args.registry, env!("CARGO_PKG_VERSION")),
-    };
     let named = connection.namespace.as_deref();
     manifests.check_namespace(named)?;
+    let objects = all(&manifests, named, &args.cluster_domain, &args.registry)?;
+    output::print_objects(&objects, args.output)?;
+    notes::print(&objects, &manifests.others);
+    manifests.print_warnings();
+    Ok(())
+}
+
+/// Names a mistake that the API server accepts and the operator refuses, such as a reference to a missing component.
+/// It is only a warning, because the operator may have another version than this program.
+pub(crate) fn warn_of_mistake(manifests: &Manifests, named: Option<&str>) {
+    // An existing object may keep what a new one must not have, and cannot be rendered then.
+    if manifests.new_objects().is_ok()
+        && let Err(failure) = all(manifests, named, CLUSTER_DOMAIN, REGISTRY)
+    {
+        Failure::warn(&anyhow!("{failure}"));
+    }
+}
+
+/// The objects for all manifests. `named` is the namespace of the command line.
+fn all(
+    manifests: &Manifests,
+    named: Option<&str>,
+    cluster_domain: &str,
+    registry: &str,
+) -> Result<Vec<Value>, Failure> {
+    let settings = Settings {
+        cluster_domain: cluster_domain.to_owned(),
+        images: Images::of(registry, env!("CARGO_PKG_VERSION")),
+    };
     let namespace_of = |own| manifests.namespace_of(own, named).unwrap_or("default");
     let mut objects = Vec::new();
     for manifest in manifests.new_objects()? {
@@ -47,10 +72,7 @@ pub(crate) fn run(args: &Render, connection: &Connection) -> Result<(), Failure>
             &settings,
         )?);
     }
-    output::print_objects(&objects, args.output)?;
-    notes::print(&objects, &manifests.others);
-    manifests.print_warnings();
-    Ok(())
+    Ok(objects)
 }
 
 /// The namespace in which an object is rendered.

@@ -130,11 +130,12 @@ fn containers(
 ) -> Result<Vec<Container>, Failure> {
     let mut names = Names::default();
     names.unique("edge");
-    let all = project
-        .services
-        .drain(..)
-        .map(|(name, item)| Container::new(name, item, application, &mut names, notes));
-    let mut all = all.collect::<Result<Vec<_>, _>>()?;
+    let mut all = Vec::new();
+    for (name, item) in project.services.drain(..) {
+        let mut container = Container::new(name, item, application, &mut names, notes)?;
+        container.share_image(&all);
+        all.push(container);
+    }
     // A link can give another container a further name.
     let links: Vec<_> = all
         .iter_mut()

@@ -22,6 +22,7 @@ pub(super) struct Container {
     pub(super) hosts: Vec<String>,
     pub(super) place: Place,
     pub(super) image: String,
+    build: Option<Item>,
     pub(super) entrypoint: Vec<String>,
     pub(super) command: Vec<String>,
     pub(super) environment: Item,
@@ -119,6 +120,7 @@ impl Container {
             hosts,
             place,
             image,
+            build: is_built.then_some(build),
             entrypoint,
             command,
             environment: rest.take("environment"),
@@ -126,6 +128,21 @@ impl Container {
             is_restarted,
             rest,
         })
+    }
+
+    /// Takes the image of an earlier container with the same `build`. Later steps recognise the programs of one
+    /// codebase by their image, for example to give them one migration.
+    pub(super) fn share_image(&mut self, earlier: &[Self]) {
+        let is_same = |other: &&Self| {
+            let builds = self.build.as_ref().zip(other.build.as_ref());
+            // An included file can have the same `build` in another folder.
+            builds.is_some_and(|(own, other)| {
+                own.equals(other) && own.place.path(".") == other.place.path(".")
+            })
+        };
+        if let Some(first) = earlier.iter().find(is_same) {
+            self.image.clone_from(&first.image);
+        }
     }
 
     /// `redis` for `docker.io/library/redis:7`.

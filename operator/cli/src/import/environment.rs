@@ -322,17 +322,18 @@ impl<'a> Environment<'a> {
     /// of its Service.
     fn with_new_hosts(&self, name: &str, value: &str) -> String {
         let separator = if value.contains(' ') && !value.contains(',') {
-            ' '
+            " "
         } else {
-            ','
+            ","
         };
-        let mut listed = value.split(separator).map(str::trim);
-        if without_ending(name, &["ALLOWED_HOSTS", "TRUSTED_DOMAINS"]).is_some()
-            && let Some(server) = listed.find_map(|host| self.neighbour(host))
-        {
-            return format!("{value}{separator}{}-{}", self.application, server.name);
+        let mut hosts = vec![value.to_owned()];
+        if without_ending(name, &["ALLOWED_HOSTS", "TRUSTED_DOMAINS"]).is_some() {
+            let servers = value
+                .split(separator)
+                .filter_map(|host| self.neighbour(host.trim()));
+            hosts.extend(servers.map(|server| format!("{}-{}", self.application, server.name)));
         }
-        value.to_owned()
+        hosts.join(separator)
     }
 
     fn words(&mut self, words: &[String], values: &mut Values) -> Vec<Value> {

@@ -7,7 +7,7 @@ use std::{
     fs,
     io::{self, Read as _},
     os::unix::fs::PermissionsExt as _,
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 use serde_json::{Value, json};
@@ -24,12 +24,16 @@ pub(super) const SHARED_VOLUME: &str = "files";
 pub(super) const SIZE: &str = "10Gi";
 /// A ConfigMap has room for 1 MiB.
 const FILES_BYTES_MAX: usize = 900 << 10;
+/// A ConfigMap has no subfolders, so each of them takes one of the 16 volumes of a program.
+const FOLDERS_MAX: usize = 8;
 /// Folders of the machine itself, such as that of Docker's socket.
 const OF_MACHINE: [&str; 8] = [
     "/dev", "/etc", "/lib", "/proc", "/run", "/sys", "/usr", "/var/run",
 ];
 
 pub(super) struct Mount {
+    /// The path in the Compose file. `path` is below it for a subfolder.
+    target: String,
     path: String,
     place: Place,
     content: Content,
@@ -40,6 +44,15 @@ enum Content {
     Data(String),
     /// The field of a volume with its value.
     Other(&'static str, Value),
+}
+
+/// What one entry mounts, each with its path below the target, such as `/conf.d`.
+type Contents = Vec<(String, Content)>;
+
+impl Content {
+    fn alone(self) -> Contents {
+        vec![(String::new(), self)]
+    }
 }
 
 impl Mount {
@@ -58,17 +71,23 @@ pub(super) fn take(
     notes: &Notes,
 ) -> Result<Vec<Mount>, Failure> {
     let mut mounts: Vec<Mount> = Vec::new();
-    let mut add = |path: &str, item: &Item, content: Option<Content>| {
-        // The mount of a later file replaces that of an earlier one.
-        let path = path.trim_end_matches('/').to_owned();
-        mounts.retain(|mount| mount.path != path);
-        mounts.extend(content.map(|content| Mount {
-            path,
+    let mut add = |path: &str, item: &Item, mut contents: Contents| {
+        // The mount of a later file replaces that of an earlier one, and any mount hides a subfolder.
+        let target = path.trim_end_matches('/');
+        mounts.retain(|mount| mount.target != target && mount.path != target);
+        contents.retain(|(below, _)| {
+            mounts
+                .iter()
+                .all(|mount| mount.path != format!("{target}{below}"))
+        });
+        mounts.extend(contents.into_iter().map(|(below, content)| Mount {
+            target: target.to_owned(),
+            path: format!("{target}{below}"),
             place: item.place.clone(),
             content,
         }));
     };
-    let in_memory = || Some(Content::Other("scratch", json!({"memory": true})));
+    let in_memory = || Content::Other("scratch", json!({"memory": true})).alone();
     for entry in container.rest.take("volumes").items() {
         let parts: Vec<_> = entry
             .text()
@@ -106,7 +125,7 @@ pub(super) fn take(
             None if entry.text_of("type") == Some("tmpfs") => in_memory(),
             None => {
                 notes.add(&entry.place, "this volume without a name is dropped: the folder has the files of the image, and ends with its pod");
-                None
+                Vec::new()
             }
             Some(source) => of_source(source, is_read_only, entry, values, notes),
         };
@@ -128,10 +147,7 @@ pub(super) fn take(
         add(
             "/dev/shm",
             &container.rest,
-            Some(Content::Other(
-                "scratch",
-                json!({"memory": true, "size": size}),
-            )),
+            Content::Other("scratch", json!({"memory": true, "size": size})).alone(),
         );
     }
     for (list, folder) in [("secrets", "/run/secrets"), ("configs", "/")] {
@@ -141,7 +157,11 @@ pub(super) fn take(
             let content = declared(list, name, project, values);
             let content = content
                 .map_err(|error| notes.add(&entry.place, format!("'{name}' is dropped: {error}")));
-            add(&path.to_string_lossy(), entry, content.ok());
+            add(
+                &path.to_string_lossy(),
+                entry,
+                content.map_or_else(|()| Vec::new(), Content::alone),
+            );
         }
     }
     Ok(mounts)
@@ -153,7 +173,7 @@ fn of_source(
     entry: &Item,
     values: &mut Values,
     notes: &Notes,
-) -> Option<Content> {
+) -> Contents {
     let (place, path) = (&entry.place, entry.place.path(source));
     let is_bound = source.starts_with(['.', '/', '~']) || entry.text_of("type") == Some("bind");
     let dropped = |why: &dyn std::fmt::Display| {
@@ -165,11 +185,11 @@ fn of_source(
             .any(|folder| Path::new(source).starts_with(folder))
     {
         dropped(&"a pod cannot use the files of its machine");
-        return None;
+        return Vec::new();
     }
     if is_bound && (path.join("Dockerfile").exists() || source.trim_end_matches('/') == ".") {
         dropped(&"it seems to have the source code, which belongs in the image");
-        return None;
+        return Vec::new();
     }
     // The dot in `data_v1.2` begins no extension.
     let has_extension = path.extension().is_some_and(|ending| {
@@ -181,13 +201,13 @@ fn of_source(
     let is_file = path.is_file() || !path.exists() && has_extension;
     if is_bound && (is_read_only || is_file) {
         match copied(&path, values) {
-            Ok(content) => {
+            Ok(contents) => {
                 notes.add(place, format!("{source} is copied, and is read-only"));
-                return Some(content);
+                return contents;
             }
             Err(error) if is_file => {
                 dropped(&error);
-                return None;
+                return Vec::new();
             }
             Err(error) => notes.add(place, format!("{source} is not copied: {error}")),
         }
@@ -195,11 +215,12 @@ fn of_source(
     if is_read_only {
         notes.add(place, "this volume can be written");
     }
-    Some(Content::Data(if is_bound {
+    Content::Data(if is_bound {
         format!("./{}", path.components().as_path().display())
     } else {
         source.to_owned()
-    }))
+    })
+    .alone()
 }
 
 fn read(file: &Path) -> io::Result<Vec<u8>> {
@@ -222,30 +243,80 @@ fn fits(bytes: usize) -> io::Result<()> {
         .ok_or_else(|| io::Error::other("it has more than 900 KiB"))
 }
 
-fn copied(path: &Path, values: &mut Values) -> io::Result<Content> {
-    let name = |path: &Path| {
-        path.file_name()
-            .unwrap_or_default()
-            .to_string_lossy()
-            .into_owned()
-    };
-    let (mut files, mut source, mut bytes) = (Files::new(), json!({}), 0);
-    let paths = if path.is_dir() {
-        fs::read_dir(path)?
-            .map(|entry| Ok(entry?.path()))
-            .collect::<io::Result<_>>()?
+fn name(path: &Path) -> String {
+    path.file_name()
+        .unwrap_or_default()
+        .to_string_lossy()
+        .into_owned()
+}
+
+/// Copies a file, or a folder with all its subfolders. After an error, nothing is copied.
+fn copied(path: &Path, values: &mut Values) -> io::Result<Contents> {
+    let copies = if path.is_dir() {
+        folders(path)?
     } else {
+        let (files, mut source) = of_files(&[path.to_owned()])?;
         source["key"] = json!(valid_key(&name(path)));
-        vec![path.to_owned()]
+        vec![(String::new(), files, source)]
     };
-    for file in paths.iter().filter(|file| !file.ends_with("__pycache__")) {
-        let (key, content) = (valid_key(&name(file)), read(file)?);
-        if path.is_dir() && key != name(file) {
+    let contents = copies.into_iter().map(|(below, files, mut source)| {
+        let (field, object) = values.files(&(name(path) + &below), files);
+        source["name"] = json!(object);
+        (below, Content::Other(field, source))
+    });
+    Ok(contents.collect())
+}
+
+/// Each folder that has files, with its path below `top`, these files, and the settings of its volume.
+fn folders(top: &Path) -> io::Result<Vec<(String, Files, Value)>> {
+    let (mut found, mut unread) = (Vec::new(), vec![(String::new(), top.to_owned())]);
+    // The limit also ends a loop of links.
+    for _ in 0..FOLDERS_MAX {
+        let Some((below, folder)) = unread.pop() else {
+            break;
+        };
+        let entries = fs::read_dir(folder)?.map(|entry| Ok(entry?.path()));
+        let mut entries = entries.collect::<io::Result<Vec<_>>>()?;
+        entries.retain(|entry| !entry.ends_with("__pycache__"));
+        entries.sort();
+        if let Some(entry) = entries
+            .iter()
+            .find(|entry| valid_key(&name(entry)) != name(entry))
+        {
             return Err(io::Error::other(format!(
                 "no ConfigMap can have the name of {}",
-                file.display()
+                entry.display()
             )));
         }
+        let (subfolders, paths): (Vec<_>, Vec<_>) =
+            entries.into_iter().partition(|entry| entry.is_dir());
+        unread.extend(
+            subfolders
+                .into_iter()
+                .rev()
+                .map(|subfolder| (format!("{below}/{}", name(&subfolder)), subfolder)),
+        );
+        if !paths.is_empty() {
+            let (files, source) = of_files(&paths)?;
+            found.push((below, files, source));
+        }
+    }
+    if !unread.is_empty() {
+        return Err(io::Error::other(format!(
+            "it has more than {FOLDERS_MAX} folders"
+        )));
+    }
+    if found.is_empty() {
+        return Err(io::Error::other("it is empty"));
+    }
+    Ok(found)
+}
+
+/// The content of one ConfigMap or Secret, and the settings of its volume.
+fn of_files(paths: &[PathBuf]) -> io::Result<(Files, Value)> {
+    let (mut files, mut source, mut bytes) = (Files::new(), json!({}), 0);
+    for file in paths {
+        let (key, content) = (valid_key(&name(file)), read(file)?);
         bytes += key.len() + content.len();
         fits(bytes)?;
         if fs::metadata(file)?.permissions().mode() & 0o100 != 0 {
@@ -253,12 +324,7 @@ fn copied(path: &Path, values: &mut Values) -> io::Result<Content> {
         }
         files.insert(key, content);
     }
-    if files.is_empty() {
-        return Err(io::Error::other("it is empty"));
-    }
-    let (field, object) = values.files(&name(path), files);
-    source["name"] = json!(object);
-    Ok(Content::Other(field, source))
+    Ok((files, source))
 }
 
 /// An entry of the project's `secrets` or `configs`.
@@ -304,7 +370,7 @@ pub(super) fn volumes(
     notes: &Notes,
 ) -> Vec<Value> {
     let mut names = Names::default();
-    let volumes = mounts.iter().map(|Mount { path, place, content }| {
+    let volumes = mounts.iter().map(|Mount { path, place, content, .. }| {
         let (field, source) = match content {
             Content::Other(field, source) => (*field, source.clone()),
             Content::Data(source) => {

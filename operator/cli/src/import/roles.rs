@@ -19,15 +19,19 @@ const RQ_SWITCHES: [&str; 8] = [
 
 /// A scheduler would send each task twice while two revisions run.
 pub(super) fn is_scheduler(program: &Container) -> bool {
-    program.is_called(&["beat", "celerybeat"])
-        || program.runs(&["beat"])
-        || program.runs(&["celery"]) && program.runs(&["--beat", "-B"])
-        || program
-            .words()
-            .iter()
-            .any(|word| word.ends_with("celerybeat"))
-        // The main process of n8n starts its scheduled workflows.
-        || program.image_name().ends_with("n8n") && matches!(program.words()[..], [] | ["start"])
+    let words = program.words();
+    // A name or a word of the command, such as `beat`, `celerybeat` or `start-celerybeat`.
+    let is_beat = |word: &str| word == "beat" || word.ends_with("celerybeat");
+    let is_celery_beat = program
+        .name
+        .split('-')
+        .chain(words.iter().copied())
+        .any(is_beat);
+    let is_worker_with_beat = program.runs(&["celery"]) && program.runs(&["--beat", "-B"]);
+    // The main process of n8n starts its scheduled workflows.
+    let is_main_of_n8n =
+        program.image_name().ends_with("n8n") && matches!(words[..], [] | ["start"]);
+    is_celery_beat || is_worker_with_beat || is_main_of_n8n
 }
 
 pub(super) fn waits_for_end(program: &Container, task: &Container) -> bool {
@@ -67,72 +71,86 @@ fn option<'a>(words: &[&'a str], names: &[&str]) -> Vec<&'a str> {
         .collect()
 }
 
-/// The library of a worker, its queues, and the number of jobs that it runs at once by default.
-fn library<'a>(
-    program: &Container,
-    words: &[&'a str],
-) -> Option<(&'static str, Vec<&'a str>, u32)> {
-    let is_worker = words.contains(&"worker");
+/// What a worker takes jobs from, and how it behaves by default.
+struct Worker<'a> {
+    library: &'static str,
+    /// The queues of its command.
+    named: Vec<&'a str>,
+    /// Its queues if the command names none.
+    usual: &'static [&'static str],
+    concurrency: u32,
+    /// Whether one worker must run also while these queues are empty.
+    stays: bool,
+}
+
+/// `None` if the program is no worker of a known library. Each product comes before the library that it uses.
+fn worker<'a>(program: &Container, words: &[&'a str]) -> Option<Worker<'a>> {
+    let is_worker_of = |product: &str| words.contains(&"worker") && words.contains(&product);
     let is_of = |product: &str| program.image.contains(product) || words.contains(&product);
-    let (library, mut queues, usual, concurrency): (_, _, &[&str], _) =
-        if is_worker && words.contains(&"celery") {
-            if is_of("airflow") {
-                (
-                    "Celery",
-                    option(words, &["-q", "--queues"]),
-                    &["default"],
-                    16,
-                )
-            } else {
-                ("Celery", option(words, &["-Q", "--queues"]), &["celery"], 1)
-            }
-        } else if words.contains(&"sidekiq") {
-            (
-                "Sidekiq",
-                option(words, &["-q", "--queue"]),
-                &["default"],
-                5,
-            )
-        } else if words.contains(&"rqworker") || is_worker && words.contains(&"rq") {
-            let own = &words[words
-                .iter()
-                .rposition(|word| ["worker", "rqworker"].contains(word))?..];
-            let has_value = |word: &str| {
-                word.starts_with('-')
-                    && !word.contains('=')
-                    && !RQ_SWITCHES.contains(&word)
-                    && !word.starts_with("--disable")
-            };
-            let names = own
-                .windows(2)
-                .filter(|pair| !has_value(pair[0]) && !pair[1].starts_with('-'))
-                .map(|pair| pair[1]);
-            (
-                "RQ",
-                names.collect(),
-                if is_of("netbox") {
-                    &["high", "default", "low"]
-                } else {
-                    &["default"]
-                },
-                1,
-            )
-        } else if is_worker && is_of("n8n") {
-            ("Bull", Vec::new(), &["jobs"], 10)
-        } else {
-            return None;
-        };
-    // Sidekiq has a weight after each name.
-    queues.retain(|name| name.parse::<u32>().is_err());
-    Some((
+    let is_rq = words.contains(&"rqworker") || is_worker_of("rq");
+    let of = |library, named| Worker {
         library,
-        if queues.is_empty() {
-            usual.to_vec()
-        } else {
-            queues
-        },
-        concurrency,
-    ))
+        named,
+        usual: &["default"],
+        concurrency: 1,
+        stays: false,
+    };
+    Some(if is_worker_of("celery") && is_of("airflow") {
+        Worker {
+            concurrency: 16,
+            ..of("Celery", option(words, &["-q", "--queues"]))
+        }
+    } else if is_worker_of("celery") {
+        Worker {
+            usual: &["celery"],
+            ..of("Celery", option(words, &["-Q", "--queues"]))
+        }
+    } else if words.contains(&"sidekiq") {
+        // Each name can have a weight. There are usually further queues, and often schedules, in a file of the image.
+        let mut named = option(words, &["-q", "--queue"]);
+        named.retain(|name| name.parse::<u32>().is_err());
+        Worker {
+            concurrency: 5,
+            stays: true,
+            ..of("Sidekiq", named)
+        }
+    } else if is_rq && is_of("netbox") {
+        // NetBox refuses to run a script while it sees no worker.
+        Worker {
+            usual: &["high", "default", "low"],
+            stays: true,
+            ..of("RQ", queues_of_rq(words))
+        }
+    } else if is_rq {
+        of("RQ", queues_of_rq(words))
+    } else if words.contains(&"worker") && is_of("n8n") {
+        Worker {
+            usual: &["jobs"],
+            concurrency: 10,
+            ..of("Bull", Vec::new())
+        }
+    } else {
+        return None;
+    })
+}
+
+/// The arguments after `worker` that are neither options nor their values.
+fn queues_of_rq<'a>(words: &[&'a str]) -> Vec<&'a str> {
+    let start = words
+        .iter()
+        .rposition(|word| ["worker", "rqworker"].contains(word));
+    let has_value = |word: &str| {
+        word.starts_with('-')
+            && !word.contains('=')
+            && !RQ_SWITCHES.contains(&word)
+            && !word.starts_with("--disable")
+    };
+    words
+        .windows(2)
+        .skip(start.unwrap_or(words.len()))
+        .filter(|pair| !has_value(pair[0]) && !pair[1].starts_with('-'))
+        .map(|pair| pair[1])
+        .collect()
 }
 
 /// Makes a worker pool of a program whose queues are known. Returns whether it is one.
@@ -143,8 +161,14 @@ pub(super) fn make_pool(
     notes: &Notes,
 ) -> bool {
     let words = program.words();
-    let Some((library, queues, concurrency)) = library(program, &words) else {
+    let Some(worker) = worker(program, &words) else {
         return false;
+    };
+    let library = worker.library;
+    let queues = if worker.named.is_empty() {
+        worker.usual
+    } else {
+        &worker.named
     };
     let can_hold_jobs = |mention: &&Mention| {
         mention.engine == Some(Engine::Redis)
@@ -162,7 +186,7 @@ pub(super) fn make_pool(
     let Some(tier) = mentions.iter().filter(can_hold_jobs).min_by_key(rank) else {
         return false;
     };
-    spec["source"] = match (tier.engine, &queues[..]) {
+    spec["source"] = match (tier.engine, queues) {
         _ if queues.iter().any(|name| name.contains('$')) => return false,
         (Some(Engine::Redis), _) => {
             json!({"redis": {"cache": tier.component, "library": library, "queues": queues}})
@@ -179,11 +203,9 @@ pub(super) fn make_pool(
     let declared = option(&words, &["-c", "--concurrency"])
         .iter()
         .find_map(|number| number.parse().ok());
-    spec["concurrency"] = json!(declared.unwrap_or(concurrency));
+    spec["concurrency"] = json!(declared.unwrap_or(worker.concurrency));
     spec["scale"] = json!({"max": WORKERS_MAX});
-    // Sidekiq usually has further queues, and often schedules, in a file of its image. NetBox refuses to run a
-    // script while it sees no worker.
-    if library == "Sidekiq" || program.image.contains("netbox") {
+    if worker.stays {
         spec["scale"]["min"] = json!(1);
     }
     notes.add(&program.place, format!(

@@ -107,6 +107,20 @@ fn names_that_clash_are_refused_for_new_applications_only() {
 }
 
 #[test]
+fn a_mistake_that_only_the_operator_would_find_gives_a_warning() {
+    let mut manifest = platform(&["web"]);
+    manifest["spec"]["services"][0]["migratedBy"] = "absent".into();
+    let printed = ended(
+        &ApiServer::start(Cluster::new([])).apply(&manifest.to_string(), &[]),
+        0,
+    );
+    assert!(
+        printed.contains("warning: ") && printed.contains("but is 'absent'"),
+        "{printed}"
+    );
+}
+
+#[test]
 fn a_field_that_only_this_program_knows_shows_that_the_cluster_is_older() {
     let mut cluster = Cluster::new([]);
     cluster.unknown_field = Some("port");

@@ -210,7 +210,7 @@ services:
   web:
     image: acme/web
     ports: ['80:80']
-    environment: {ALLOWED_HOSTS: 'localhost,web'}
+    environment: {ALLOWED_HOSTS: 'localhost,web,flows'}
     volumes: ['./data_v1.2:/data']
     depends_on: {owners: {condition: service_completed_successfully}}
   owners: {image: busybox, command: sh -c 'chown -R 1000 /data && chmod g+w /data', volumes: ['./data_v1.2:/data']}
@@ -233,7 +233,47 @@ services:
             web["volumes"][0]["claim"],
             spec["databases"][0]["postgres"]
         ]),
-        json!([[["web", null], ["clock", true], ["flows", true]], "init", "localhost,web,shop-web", {"size": "10Gi"}, {"locale": "en-US"}]),
+        json!([[["web", null], ["clock", true], ["flows", true]], "init", "localhost,web,flows,shop-web,shop-flows", {"size": "10Gi"}, {"locale": "en-US"}]),
+        "{manifest}"
+    );
+}
+
+#[test]
+fn services_of_one_build_share_their_image_and_a_folder_keeps_its_subfolders() {
+    let file = "
+services:
+  web:
+    build: {context: ., target: app}
+    ports: ['80:80']
+    volumes: ['./etc:/etc/app:ro', 'media:/media']
+  mailer: {build: {target: app, context: .}, image: mailer, volumes: ['media:/media']}
+  tools: {build: {context: ., target: tools}}";
+    let files = [
+        ("compose.yaml", file),
+        ("etc/main.conf", "a"),
+        ("etc/sites/on/shop.conf", "b"),
+    ];
+    let (manifest, _) = import(&Folder::new("import-builds"), &files);
+    let services = spec(&manifest)["services"].take();
+    let of_each = |list: &Value, field: &str| -> Value {
+        list.as_array()
+            .unwrap()
+            .iter()
+            .map(|entry| entry[field].clone())
+            .collect()
+    };
+    let [web, tools] = ["web", "tools"].map(|name| format!("registry.example/shop/{name}:1"));
+    assert_eq!(
+        json!([
+            of_each(&services, "image"),
+            of_each(&services, "singleInstance"),
+            of_each(&services[0]["volumes"], "path")
+        ]),
+        json!([
+            [web, web, tools],
+            [null, null, null],
+            ["/etc/app", "/etc/app/sites/on", "/media"]
+        ]),
         "{manifest}"
     );
 }

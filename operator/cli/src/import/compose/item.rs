@@ -113,6 +113,25 @@ impl Item {
         }
     }
 
+    /// Whether both have the same value, wherever they stand. The order of keys does not count.
+    pub(crate) fn equals(&self, other: &Self) -> bool {
+        match (&self.content, &other.content) {
+            (Content::Null, Content::Null) => true,
+            (Content::Text(own), Content::Text(others)) => own == others,
+            (Content::List(own), Content::List(others)) => {
+                own.len() == others.len()
+                    && own.iter().zip(others).all(|(own, other)| own.equals(other))
+            }
+            (Content::Map(own), Content::Map(others)) => {
+                let is_in_other = |(key, own): &(String, Self)| {
+                    other.entry(key).is_some_and(|entry| own.equals(entry))
+                };
+                own.len() == others.len() && own.iter().all(is_in_other)
+            }
+            _ => false,
+        }
+    }
+
     pub(crate) fn text(&self) -> Option<&str> {
         match &self.content {
             Content::Text(text) => Some(text),
