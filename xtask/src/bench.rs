@@ -185,7 +185,7 @@ fn compare(comparison: Comparison, args: &Args, rows: &Rows) -> anyhow::Result<(
     } = comparison;
     match image {
         Some(image) => up::with_images_of(image, profile)?,
-        None => up::with_smallest_example(profile)?,
+        None => up::with_smallest_example(&[], profile)?,
     }
     let built = progress.step("compile the benchmark", || {
         cargo::build(&root, &[(PROGRAM, PROGRAM)], profile)

@@ -126,6 +126,8 @@ struct Soak {
     at_once: usize,
     /// Profile of the programs in images. `None` keeps what is installed.
     images: Option<Profile>,
+    /// Names of the images that the tests need and that take minutes to build.
+    large_images: &'static [&'static str],
 }
 
 type Prepare = fn(&Layout, Progress) -> Result<delivery::Variables>;
@@ -163,7 +165,7 @@ fn run(
             Programs::build(&root, soak.tests == SIMULATOR.tests)
         })?;
         if let Some(profile) = soak.images {
-            up::with_smallest_example(profile)?;
+            up::with_smallest_example(soak.large_images, profile)?;
         }
         let mut jobs = jobs(soak, &programs)?;
         let prepared = prepare(&Layout::of_this_checkout(), pool.progress)?;

@@ -129,7 +129,7 @@ struct Run<'a> {
 impl Run<'_> {
     fn with_cluster(&self, has_unit_tests: bool, stages: &mut Stages, report: &mut Report) {
         let installed = report.step(stages, "install Orlop", || {
-            up::with_smallest_example(Profile::Dev)
+            up::with_smallest_example(&[], Profile::Dev)
         });
         if installed.is_none() {
             return;

@@ -130,9 +130,12 @@ pub(crate) fn run(args: &Args) -> anyhow::Result<()> {
 }
 
 /// Starts the local Kubernetes and installs Orlop and the smallest example. All images are available, so
-/// that tests can use each of them.
-pub(crate) fn with_smallest_example(profile: Profile) -> anyhow::Result<()> {
-    with_hello(&Selection::All, profile)
+/// that tests can use each of them. Of the images that need a build of their own, only `large` are.
+pub(crate) fn with_smallest_example(
+    large: &'static [&'static str],
+    profile: Profile,
+) -> anyhow::Result<()> {
+    with_hello(&Selection::AllAnd(large), profile)
 }
 
 /// The same, with only the images that these manifests need.

@@ -40,8 +40,8 @@ impl Layer {
             tree.insert(to.clone(), Node::file(read(from)?, *mode));
         }
         for Folder { path, user, group } in &definition.folders {
-            let (user, group) = (*user, *group);
-            tree.insert(path.clone(), Node::OwnedDirectory { user, group });
+            let (mode, owner) = (0o775, (*user, *group));
+            tree.insert(path.clone(), Node::Directory { mode, owner });
         }
         for binary in &definition.binaries {
             let program = programs
@@ -77,7 +77,7 @@ impl Layer {
                 .extend(files.0.into_iter().filter(|(path, _)| is_kept(path)));
         }
         if is_kept(Path::new("tmp")) {
-            tree.insert("tmp".into(), Node::Directory { mode: 0o1777 });
+            tree.insert("tmp".into(), Node::directory(0o1777));
         }
         for (link, target) in [
             ("bin", "usr/bin"),
@@ -124,13 +124,26 @@ pub(super) fn is_within(path: &Path, patterns: &[Pattern]) -> bool {
 
 #[derive(Clone, Debug)]
 enum Node {
-    Directory { mode: u32 },
-    OwnedDirectory { user: u64, group: u64 },
-    File { mode: u32, bytes: Arc<[u8]> },
-    Link { target: PathBuf },
+    /// The owner is a user and a group. Everything else belongs to root.
+    Directory {
+        mode: u32,
+        owner: (u64, u64),
+    },
+    File {
+        mode: u32,
+        bytes: Arc<[u8]>,
+    },
+    Link {
+        target: PathBuf,
+    },
 }
 
 impl Node {
+    fn directory(mode: u32) -> Self {
+        let owner = (0, 0);
+        Self::Directory { mode, owner }
+    }
+
     fn file(bytes: Vec<u8>, mode: u32) -> Self {
         Self::File {
             mode,
@@ -160,7 +173,7 @@ impl Tree {
                 .map(std::borrow::Cow::into_owned)
                 .unwrap_or_default();
             let node = match entry.header().entry_type() {
-                EntryType::Directory => Node::Directory { mode },
+                EntryType::Directory => Node::directory(mode),
                 EntryType::Regular => {
                     let mut bytes = Vec::new();
                     entry.read_to_end(&mut bytes)?;
@@ -193,15 +206,12 @@ impl Tree {
             header.set_gid(0);
             header.set_mtime(0);
             match node {
-                Node::Directory { mode } => {
+                Node::Directory {
+                    mode,
+                    owner: (user, group),
+                } => {
                     header.set_entry_type(EntryType::Directory);
                     header.set_mode(*mode);
-                    header.set_size(0);
-                    tar.append_data(&mut header, path, std::io::empty())
-                }
-                Node::OwnedDirectory { user, group } => {
-                    header.set_entry_type(EntryType::Directory);
-                    header.set_mode(0o775);
                     header.set_uid(*user);
                     header.set_gid(*group);
                     header.set_size(0);
@@ -236,9 +246,7 @@ impl Tree {
             .map(Path::to_path_buf)
             .collect();
         for parent in parents {
-            self.0
-                .entry(parent)
-                .or_insert(Node::Directory { mode: 0o755 });
+            self.0.entry(parent).or_insert(Node::directory(0o755));
         }
     }
 }

@@ -166,7 +166,7 @@ pub(crate) fn names(root: &Path, selection: &Selection, also: &[&str]) -> Result
 /// Creates the layers of Debian packages for all images. Most of the time is spent waiting for the mirror.
 pub(crate) fn prepare(root: &Path, progress: Progress) -> Result<()> {
     let mut definitions = definition::read_all(&root.join(DEFINITIONS))?;
-    definitions.retain(|it| Selection::All.includes(it, &[]));
+    definitions.retain(|it| Selection::AllAnd(&[]).includes(it, &[]));
     base::prepare(&definitions, &root.join("target/images"), progress)
 }
 

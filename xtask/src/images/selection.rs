@@ -29,8 +29,8 @@ pub(crate) const LOCAL_MONGODB: &str = "orlop-fixture-mongodb";
 
 #[derive(Clone, Debug)]
 pub(crate) enum Selection {
-    /// All images except those that are built from the sources of an example, which takes minutes.
-    All,
+    /// All images that need no build of their own, which takes minutes, and those with these names.
+    AllAnd(&'static [&'static str]),
     /// Exactly these images.
     Named(Vec<String>),
     /// The images that these manifests need.
@@ -62,7 +62,9 @@ impl Selection {
     /// Images that were built earlier stay selected: applications in the cluster may use them.
     pub(super) fn includes(&self, definition: &Definition, earlier: &[Image]) -> bool {
         let manifests = match self {
-            Self::All => return definition.build.is_none(),
+            Self::AllAnd(names) => {
+                return definition.build.is_none() || names.contains(&&*definition.name);
+            }
             Self::Named(names) => return names.contains(&definition.name),
             Self::Released { .. } => return of_operator().any(|name| name == definition.name),
             Self::For(manifests) | Self::OperatorAnd(manifests) => manifests,

@@ -4,7 +4,7 @@ use super::{Kind, Soak, variants};
 use crate::cargo::Profile;
 use crate::cluster::packages;
 use crate::test::{AT_ONCE, Needs, Priority, disruptions_of_broker};
-use crate::{cargo, conda, delivery, script, up, workspace};
+use crate::{cargo, conda, delivery, script, workspace};
 
 /// The soaks, as the command line and the scheduled workflow name them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -116,13 +116,17 @@ pub(super) const LIVE: Soak = Soak {
     variables: &[],
     prepare: |_, _| Ok(Vec::new()),
     images: Some(Profile::Dev),
+    large_images: &[],
 };
 
 const APPS: Soak = Soak {
     tests: &["stories::applications::"],
+    large_images: &[
+        "orlop-fixture-airflow",
+        "orlop-fixture-n8n",
+        "orlop-fixture-netbox",
+    ],
     prepare: |_, progress| {
-        let images = ["n8n", "airflow", "netbox"].map(|name| format!("orlop.dev/fixture-{name}:1"));
-        up::with_images_of(&images.join(" "), Profile::Dev)?;
         packages::ensure(&[("patch", "/usr/bin/patch")], progress)?;
         let node = script::tools(progress)?.join("bin/node");
         Ok(vec![("ORLOP_NODE".to_owned(), node.display().to_string())])
@@ -291,10 +295,7 @@ const PLANS: Soak = Soak {
 
 const QUEUES: Soak = Soak {
     tests: &["stories::job_queues::"],
-    prepare: |_, _| {
-        up::with_images_of("orlop.dev/fixture-queues:1", Profile::Dev)?;
-        Ok(Vec::new())
-    },
+    large_images: &["orlop-fixture-queues"],
     // The stories mostly wait for delayed jobs and for idle workers.
     at_once: 7,
     ..LIVE
