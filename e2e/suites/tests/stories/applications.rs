@@ -4,7 +4,7 @@
 //! and a client for its own API. A job counts only if both of its traces exist: the application's database says that
 //! it has succeeded, and its worker has added one line to a file on the shared volume.
 
-use std::{cell::Cell, env, fs, path::PathBuf, time::Duration};
+use std::{cell::Cell, fs, path::PathBuf, time::Duration};
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Pod;
@@ -13,7 +13,12 @@ use orlop_suites::{
     TestNamespace, WAIT_MAX, eventually, eventually_intact, figure, figure_seconds, in_namespace,
     observe_for, repository,
 };
-use tokio::{process::Command, time::Instant};
+use tokio::time::Instant;
+
+use crate::{
+    job_queues::workers,
+    tools::{Scratch, prepared},
+};
 
 /// The first migration of NetBox takes ten minutes of one slow core.
 const START_MAX: Duration = Duration::from_mins(40);
@@ -31,11 +36,7 @@ macro_rules! applications {
         async fn $name() -> Result<()> {
             let name = stringify!($name);
             in_namespace(name, async |namespace| {
-                let files = env::temp_dir().join(namespace.name());
-                fs::create_dir(&files)?;
-                let mut application = Application::new(namespace, name, $folders, files.clone());
-                let result = application.story().await;
-                result.and(fs::remove_dir_all(files).map_err(Into::into))
+                Application::new(namespace, name, $folders)?.story().await
             })
             .await
         }
@@ -54,7 +55,7 @@ struct Application<'a> {
     /// Shared folders without which no job works. The first one gets the results.
     folders: &'static [&'static str],
     /// Has the manifests.
-    files: PathBuf,
+    files: Scratch,
     edge: String,
     token: String,
     /// The jobs that the application has accepted. They have the numbers from 1 to this one.
@@ -66,17 +67,16 @@ impl<'a> Application<'a> {
         namespace: &'a TestNamespace,
         name: &'static str,
         folders: &'static [&'static str],
-        files: PathBuf,
-    ) -> Self {
-        Self {
+    ) -> Result<Self> {
+        Ok(Self {
             namespace,
             name,
             folders,
-            files,
+            files: Scratch::new(namespace.name())?,
             edge: String::new(),
             token: String::new(),
             jobs: Cell::new(0),
-        }
+        })
     }
 
     async fn story(&mut self) -> Result<()> {
@@ -140,7 +140,7 @@ impl<'a> Application<'a> {
                 .await?;
             self.apply().await?;
             eventually(STEP_MAX, "the old pods have ended", async || {
-                let old = self.pods("orlop.dev/revision", ":1").await?;
+                let old = self.old_pods().await?;
                 ensure!(old == 0, "{old} are left");
                 Ok(())
             })
@@ -217,18 +217,17 @@ impl<'a> Application<'a> {
 
     async fn workers_end(&self) -> Result<()> {
         eventually(STEP_MAX, "no worker runs", async || {
-            let of_pool = "orlop.dev/owner-kind=WorkerPool,orlop.dev/revision";
-            let workers = self.pods(of_pool, "").await?;
-            ensure!(workers == 0, "{workers} do");
+            let running = workers(self.namespace).await?;
+            ensure!(running.is_empty(), "{running:?} do");
             Ok(())
         })
         .await
     }
 
-    /// The number of pods with these labels that have not ended, and whose image has this ending.
-    async fn pods(&self, labels: &str, image: &str) -> Result<usize> {
+    /// The number of pods of the first version that have not ended.
+    async fn old_pods(&self) -> Result<usize> {
         let running = ListParams::default()
-            .labels(labels)
+            .labels("orlop.dev/revision")
             .fields("status.phase!=Succeeded");
         let pods = self.namespace.api::<Pod>().list(&running).await?;
         let containers = pods
@@ -236,7 +235,7 @@ impl<'a> Application<'a> {
             .filter_map(|pod| pod.spec)
             .flat_map(|spec| spec.containers);
         let images = containers.filter_map(|container| container.image);
-        Ok(images.filter(|name| name.ends_with(image)).count())
+        Ok(images.filter(|name| name.ends_with(":1")).count())
     }
 
     async fn in_pod(&self, script: &str) -> Result<String> {
@@ -245,27 +244,17 @@ impl<'a> Application<'a> {
     }
 
     async fn client(&self, arguments: &str) -> Result<String> {
-        self.shell(&format!(r#""$ORLOP_NODE" "$APP/client.js" {arguments}"#))
+        self.shell(&format!(r#""$NODE" "$APP/client.js" {arguments}"#))
             .await
     }
 
     async fn shell(&self, script: &str) -> Result<String> {
-        let cluster = &self.namespace.cluster;
-        let mut bash = Command::new("bash");
-        bash.envs(cluster.command_lines()?)
-            .envs([("EDGE", &self.edge), ("TOKEN", &self.token)])
-            .env("NAMESPACE", self.namespace.name())
-            .env("APP", self.folder())
-            .current_dir(&self.files)
-            .arg("-ec")
-            .arg(format!(
-                r#"orlop() {{ command orlop -n "$NAMESPACE" "$@"; }}; {script}"#
-            ));
-        Ok(cluster
-            .run(bash, script, START_MAX)
-            .await?
-            .trim()
-            .to_owned())
+        let mut bash = self.files.shell(self.namespace, script)?;
+        bash.envs([("EDGE", &self.edge), ("TOKEN", &self.token)])
+            .env("NODE", prepared("ORLOP_NODE")?)
+            .env("APP", self.folder());
+        let output = self.namespace.cluster.run(bash, script, START_MAX).await?;
+        Ok(output.trim().to_owned())
     }
 
     fn folder(&self) -> PathBuf {

@@ -1,6 +1,6 @@
 //! `orlop db import` with real dumps of a database that has another name and another owner.
 
-use std::{env, fs};
+use std::env;
 
 use anyhow::{Result, ensure};
 use orlop_suites::{
@@ -9,7 +9,8 @@ use orlop_suites::{
     fixture, in_namespace,
 };
 use serde_json::json;
-use tokio::process::Command;
+
+use crate::tools::Scratch;
 
 /// Variable with the folder of the programs that write and read all formats.
 const TOOLS: &str = "ORLOP_DUMP_TOOLS";
@@ -38,7 +39,7 @@ async fn a_dump_with_an_extension_and_other_owners_is_imported_whole_or_not_at_a
         ensure!(reporter.query("select from boats", &[]).await?.len() == 1);
         ensure!(reporter.execute("delete from boats", &[]).await.is_err());
         let script = r#"
-            $KUBECTL exec -n "$0" database-0 -- pg_dump -U postgres --clean --create harbour > dump
+            $KUBECTL exec -n "$NAMESPACE" database-0 -- pg_dump -U postgres --clean --create harbour > dump
             orlop db import -f dump
             refuses --replace -f dump
             sed '/^COPY/,$d' dump > cut; refuses 'cut off' --replace -f cut
@@ -89,7 +90,7 @@ async fn each_format_of_mongodb_replaces_the_data_unless_it_is_cut_off() -> Resu
         manifest["spec"] = json!({"mongodb": {"members": 1}});
         namespace.start(&manifest).await?;
         let script = r#"
-            tool() { orlop db connect -- bash -c '"$0" --quiet --uri "${MONGODB_URI/\/app\?//?}" "$@"' "$@"; }
+            tool() { orlop db connect -- bash -c '"$NAMESPACE" --quiet --uri "${MONGODB_URI/\/app\?//?}" "$@"' "$@"; }
             has() { test "$(tool mongoexport -d app -c boats | wc -l)" = "$1"; }
             seq -f '{"n": %g}' 500 | tool mongoimport -d harbour -c boats
             tool mongodump -d harbour --archive=archive; tool mongodump -d harbour --gzip --archive=packed
@@ -146,19 +147,18 @@ async fn has_the_boat(database: &Database) -> Result<()> {
 
 /// Runs commands in an empty folder. `refuses TEXT OPTIONS` expects an import to fail with this text.
 async fn shell(namespace: &TestNamespace, script: &str) -> Result<()> {
-    let folder = env::temp_dir().join(namespace.name());
-    fs::create_dir(&folder)?;
     let script = format!(
-        r#"PATH=${{{TOOLS}:+${TOOLS}:}}$PATH
-        orlop() {{ command orlop -n "$0" "$@"; }}
+        r#"PATH=${{TOOLS:+$TOOLS:}}$PATH
         refuses() {{ if orlop db import "${{@:2}}" 2> error; then false; fi; cat error >&2; grep -e "$1" error; }}
+        set -x
         {script}"#
     );
-    let mut bash = Command::new("bash");
-    bash.envs(namespace.cluster.command_lines()?)
-        .current_dir(&folder);
-    bash.args(["-exo", "pipefail", "-c", &script, namespace.name()]);
-    let ran = namespace.cluster.run(bash, "the script", WAIT_MAX).await;
-    fs::remove_dir_all(folder)?;
-    ran.map(drop)
+    let folder = Scratch::new(namespace.name())?;
+    let mut bash = folder.shell(namespace, &script)?;
+    bash.envs(env::var_os(TOOLS).map(|tools| ("TOOLS", tools)));
+    namespace
+        .cluster
+        .run(bash, "the script", WAIT_MAX)
+        .await
+        .map(drop)
 }

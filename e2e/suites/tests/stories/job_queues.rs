@@ -221,7 +221,7 @@ impl<'a> Pool<'a> {
         self.add(1..700, millis, 0).await?;
         self.has_workers(WORKERS_MAX).await?;
         self.add(700..900, millis, 30).await?;
-        let old = self.workers().await?;
+        let old = workers(self.namespace).await?;
         ensure!(
             self.ledger.report().await?.done < 900,
             "the release has no load"
@@ -231,7 +231,7 @@ impl<'a> Pool<'a> {
             .start(&with(self.app.clone(), "/spec/workers/0/env", variable)?)
             .await?;
         eventually(WAIT_MAX, "the old workers have ended", async || {
-            let now = self.workers().await?;
+            let now = workers(self.namespace).await?;
             ensure!(now.is_disjoint(&old), "there are {now:?}");
             Ok(())
         })
@@ -244,15 +244,15 @@ impl<'a> Pool<'a> {
         self.add(900..901, LONG_JOB_MILLIS, 0).await?;
         self.add(901..1000, millis, 0).await?;
         self.has_workers(WORKERS_MAX).await?;
-        let before = self.workers().await?;
+        let before = workers(self.namespace).await?;
         let during = eventually(
             IDLE_WITHIN,
             "the long job has ended, or a worker",
             async || {
-                let workers = self.workers().await?;
+                let now = workers(self.namespace).await?;
                 let is_done = self.ledger.report().await?.done == 1000;
-                ensure!(is_done || !before.is_subset(&workers), "the job runs");
-                Ok((!is_done).then_some(workers))
+                ensure!(is_done || !before.is_subset(&now), "the job runs");
+                Ok((!is_done).then_some(now))
             },
         );
         let during = during.await?;
@@ -310,22 +310,18 @@ impl<'a> Pool<'a> {
 
     async fn has_workers(&self, count: usize) -> Result<()> {
         eventually(IDLE_WITHIN, format!("{count} workers exist"), async || {
-            let workers = self.workers().await?;
-            ensure!(workers.len() == count, "there are {workers:?}");
+            let now = workers(self.namespace).await?;
+            ensure!(now.len() == count, "there are {now:?}");
             Ok(())
         })
         .await
     }
+}
 
-    async fn workers(&self) -> Result<BTreeSet<String>> {
-        let of_pool =
-            ListParams::default().labels("orlop.dev/owner-kind=WorkerPool,orlop.dev/revision");
-        let pods = self
-            .namespace
-            .api::<Pod>()
-            .list(&of_pool)
-            .await?
-            .into_iter();
-        Ok(pods.filter_map(|pod| pod.metadata.name).collect())
-    }
+/// The names of the pods of all worker pools.
+pub(crate) async fn workers(namespace: &TestNamespace) -> Result<BTreeSet<String>> {
+    let of_pool =
+        ListParams::default().labels("orlop.dev/owner-kind=WorkerPool,orlop.dev/revision");
+    let pods = namespace.api::<Pod>().list(&of_pool).await?.into_iter();
+    Ok(pods.filter_map(|pod| pod.metadata.name).collect())
 }

@@ -6,6 +6,7 @@ use std::{
 };
 
 use anyhow::{Context as _, Result};
+use orlop_suites::TestNamespace;
 use tokio::process::Command;
 
 /// A path that `cargo xtask` has prepared.
@@ -38,6 +39,16 @@ impl Scratch {
             .current_dir(&self.0)
             .kill_on_drop(true);
         command
+    }
+
+    /// A script that runs in the folder, and ends at its first failure. In it, `orlop` works in the namespace.
+    pub(crate) fn shell(&self, namespace: &TestNamespace, script: &str) -> Result<Command> {
+        let script = format!(r#"orlop() {{ command orlop -n "$NAMESPACE" "$@"; }}; {script}"#);
+        let mut bash = self.command("bash");
+        bash.envs(namespace.cluster.command_lines()?)
+            .env("NAMESPACE", namespace.name())
+            .args(["-eo", "pipefail", "-c", &script]);
+        Ok(bash)
     }
 }
 
