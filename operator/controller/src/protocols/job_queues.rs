@@ -12,6 +12,7 @@ use orlop_plan::{
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::TcpStream,
+    time::Instant,
 };
 
 use crate::{
@@ -19,11 +20,15 @@ use crate::{
     pollers::Poll,
 };
 
+/// A session keeps the settings that its database and its role had at its start. After an import or a migration has
+/// changed `search_path`, only a new one finds the table that the workers use.
+const POSTGRES_SESSION_MAX: Duration = Duration::from_secs(30);
 /// Length and code of PostgreSQL's message `SSLRequest`.
 const SSL_REQUEST: [u32; 2] = [8, 80_877_103];
 
 impl Poll for JobQueuesSource {
-    type Kept = Option<Session>;
+    /// A session and the time of its start.
+    type Kept = Option<(Session, Instant)>;
 
     const INTERVAL: Duration = Duration::from_secs(1);
     /// Longer than a query may take, so that the status shows the server's own message.
@@ -40,14 +45,18 @@ impl Poll for JobQueuesSource {
         kept: &mut Self::Kept,
         last: Option<Self::Reading>,
     ) -> Result<Self::Reading, ReadFailure> {
+        let is_postgres = matches!(self.question.subject, Subject::Postgres { .. });
+        let is_current = |(_, opened): &(Session, Instant)| {
+            !is_postgres || opened.elapsed() < POSTGRES_SESSION_MAX
+        };
         // The session is taken, so that a poll that runs out of time closes it.
-        let mut session = match kept.take() {
-            Some(session) => session,
-            None => Box::pin(open(self)).await?,
+        let (mut session, opened) = match kept.take().filter(is_current) {
+            Some(kept) => kept,
+            None => (Box::pin(open(self)).await?, Instant::now()),
         };
         let counts = session.count().await;
         if matches!(counts, Ok(_) | Err(ReadFailure::Failed(_))) {
-            *kept = Some(session);
+            *kept = Some((session, opened));
         }
         Ok(JobQueuesReading::after(
             last,
