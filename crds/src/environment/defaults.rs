@@ -74,7 +74,7 @@ pub struct Rules {
     #[schemars(range(min = 1, max = 3))]
     pub min_broker_nodes: Option<i32>,
 
-    /// Whether each database must have `backup`. Default: false.
+    /// Whether each database and each shared volume must have `backup`. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub backup: bool,
 

@@ -10,7 +10,9 @@ use jiff::{SignedDuration, Timestamp};
 use orlop_crds::{CommonStatus, Fix, Reason, status::BrokenField};
 
 pub use self::checks::BrokenRule;
-pub(crate) use self::checks::{broken_rules, foreign_images, may_be_limited_to_one_pod};
+pub(crate) use self::checks::{
+    broken_rules, foreign_images, may_be_limited_to_one_pod, missing_backup,
+};
 use super::{Observed, Reconcile, Report, report};
 
 /// Interval of the passes of an object that is held back. Its application may be about to report that

@@ -1,8 +1,8 @@
 //! Programs of one application that share a migration or a volume.
 
 use jiff::Timestamp;
-use orlop_crds::AppPlatform;
-use orlop_plan::{Kind, Object, Observed};
+use orlop_crds::{AppPlatform, AppPlatformStatus};
+use orlop_plan::{Kind, Object, Observed, Write};
 use serde_json::{Value, json};
 
 use crate::{
@@ -104,29 +104,82 @@ fn a_service_and_the_renamed_follower_that_it_uses_do_not_wait_for_each_other() 
     assert_eq!(service("shop-web", observed).spec.uses[0].name, "new");
 }
 
-#[test]
-fn a_renamed_follower_stays_while_its_successor_waits_for_the_migration() {
-    let spec = |follower: &str| {
-        json!({"services": [
-            {"name": "web", "image": follower, "port": 80, "release": {"migrate": {"args": ["migrate"]}}},
-            {"name": follower, "image": "web", "migratedBy": "web"},
-        ]})
-    };
-    let observed = &mut Observed::default();
-    apply(&spec("old"), observed);
-    let mut renamed = application(&spec("new"));
+/// Applies one spec, and makes several passes with another one while no component becomes ready.
+fn after_change(old: &Value, new: &Value, observed: &mut Observed) -> AppPlatformStatus {
+    apply(old, observed);
+    let mut changed = application(new);
     for _ in 0..4 {
-        let planned = plan(&renamed, observed, &settings(), Timestamp::UNIX_EPOCH);
-        assert_eq!(planned.status.retiring[0].needed_by, ["new"]);
-        renamed.status = Some(planned.status);
+        let planned = plan(&changed, observed, &settings(), Timestamp::UNIX_EPOCH);
+        changed.status = Some(planned.status);
         for write in planned.writes {
-            store(&mut observed.children, write, 1);
+            if matches!(write, Write::Delete { .. }) {
+                observed
+                    .children
+                    .retain(|child| child.name() != write.target());
+            } else {
+                store(&mut observed.children, write, 1);
+            }
         }
     }
-    assert_eq!(
-        service("shop-new", observed).spec.image.as_deref(),
-        Some("web")
-    );
+    changed.status.unwrap()
+}
+
+#[test]
+fn a_removed_program_stays_while_a_possible_successor_waits_for_the_migration() {
+    let service = |name| json!({"name": name, "image": "web", "migratedBy": "web"});
+    let pool = |name, queues: &[&str]| {
+        let source = json!({"redis": {"cache": "jobs", "library": "Bull", "queues": queues}});
+        json!({"name": name, "image": "web", "migratedBy": "web", "source": source, "scale": {"max": 1}})
+    };
+    let spec = |image, mut services: Vec<Value>, workers: Vec<Value>| {
+        services.push(json!({"name": "web", "image": image, "port": 80, "release": {"migrate": {"args": ["migrate"]}}}));
+        json!({"caches": [{"name": "jobs", "valkey": {"mode": "Replicated"}}], "services": services, "workers": workers})
+    };
+    let mut leading_pool = pool("old", &["a"]);
+    leading_pool["migratedBy"] = Value::Null;
+    for old in [
+        spec("1", vec![service("old")], vec![]),
+        spec("1", vec![], vec![leading_pool]),
+    ] {
+        for new in [
+            spec("2", vec![service("new")], vec![]),
+            spec("2", vec![], vec![pool("new", &["a", "b"])]),
+        ] {
+            let status = after_change(&old, &new, &mut Observed::default());
+            assert_eq!(
+                json!([status.retiring[0].name, status.retiring[0].needed_by]),
+                json!(["old", ["new"]]),
+                "{old} {new}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_short_host_name_stays_with_a_renamed_service_until_the_new_one_is_ready() {
+    let spec = |name: &str, is_single: bool| {
+        json!({
+            "hostNames": [{"name": "api", "component": name}],
+            "services": [{"name": name, "image": "web", "port": 80, "singleInstance": is_single}],
+        })
+    };
+    for (is_single, target, retiring) in [(false, "shop-old.", 1), (true, "shop-new.", 0)] {
+        let observed = &mut Observed::default();
+        let status = after_change(&spec("old", is_single), &spec("new", is_single), observed);
+        let alias = observed
+            .children
+            .iter()
+            .find(|child| child.name().name == "api");
+        let alias = alias.unwrap().to_value().unwrap();
+        assert!(
+            alias["spec"]["externalName"]
+                .as_str()
+                .unwrap()
+                .starts_with(target),
+            "{alias}"
+        );
+        assert_eq!(status.retiring.len(), retiring);
+    }
 }
 
 fn mount(volume: &str, folder: &str) -> Value {

@@ -142,6 +142,28 @@ fn only_the_programs_of_a_new_volume_wait_for_its_restore() {
 }
 
 #[test]
+fn an_application_that_is_applied_again_waits_only_for_a_failed_restore_that_is_older_than_its_claim()
+ {
+    let at =
+        |minute: u8| serde_json::from_value(json!(format!("2026-01-01T00:0{minute}:00Z"))).unwrap();
+    for (claimed, restored, applied, starts) in
+        [(1, 2, 3, true), (2, 1, 3, false), (2, 3, 1, false)]
+    {
+        let (shop, mut observed) = (&mut application(), with_claim("shop.files", "first"));
+        observed.restores = restore(Some("Refused"));
+        observed.claims[0].metadata.creation_timestamp = at(claimed);
+        observed.restores[0].metadata.creation_timestamp = at(restored);
+        shop.metadata.creation_timestamp = at(applied);
+        let services = created(Kind::AppService, shop, &observed);
+        assert_eq!(
+            services["shop-web"].is_object(),
+            starts,
+            "{claimed} {restored} {applied}"
+        );
+    }
+}
+
+#[test]
 fn a_running_program_that_gets_such_a_volume_is_not_deleted_while_it_waits() {
     let mut before = application();
     before.spec.services[0].container.extensions.volumes.clear();

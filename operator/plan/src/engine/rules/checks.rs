@@ -103,15 +103,10 @@ pub(crate) fn broken_rules(object: &Object, rules: &Rules) -> Vec<BrokenRule> {
         rule(&format!("{section}.{field}"), count.to_string(), sentence)
     }));
     if let Object::DatabaseTier(database) = object
-        && rules.backup
         && database.spec.external.is_none()
         && database.spec.backup.is_none()
     {
-        broken.push(rule(
-            "spec.backup",
-            String::new(),
-            format!("{name} must have `backup`"),
-        ));
+        broken.extend(missing_backup(&name, &name.to_string(), "spec", rules));
     }
     if !rules.registries.is_empty() {
         match object.to_value() {
@@ -129,6 +124,19 @@ pub(crate) fn broken_rules(object: &Object, rules: &Rules) -> Vec<BrokenRule> {
         }
     }
     broken
+}
+
+/// The rule that a database or a shared volume without `backup` breaks. `path` is its place in the object.
+pub(crate) fn missing_backup(
+    object: &ObjectName,
+    subject: &str,
+    path: &str,
+    rules: &Rules,
+) -> Option<BrokenRule> {
+    let sentence = format!("{subject} must have `backup`");
+    rules
+        .backup
+        .then(|| BrokenRule::new(object, format!("{path}.backup"), String::new(), sentence))
 }
 
 /// The images from other registries in one part of an object's spec. `subject` is the name of that part in

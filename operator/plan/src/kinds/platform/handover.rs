@@ -1,6 +1,6 @@
 //! The order in which work moves from one component to another, for example after a rename.
 //!
-//! - A route moves when its new component is ready: see [`routes`].
+//! - A route moves when its new component is ready: see [`routes`]. So does a short host name.
 //! - A service or a worker pool that replaces a service which it uses keeps its old spec until the
 //!   new one is ready.
 //! - A component that is no longer declared *retires*: it is deleted when nothing needs it any more.
@@ -16,12 +16,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use orlop_crds::{
     Api, AppPlatformStatus, CommonStatus as _, Reason,
-    app_platform::RetiringComponent,
+    app_platform::{HostName, RetiringComponent},
     app_service::UseTarget,
     pod::{Claim, Volume},
 };
 
-use super::{component, validate::ValidatedPlatform};
+use super::{component, migrations, validate::ValidatedPlatform};
 use crate::{
     Kind, Object, ObjectName, Observed, Writes,
     names::EDGE,
@@ -64,9 +64,8 @@ impl Handover<'_> {
 
     /// Such a service starts only after the other one has got its new spec, which therefore cannot wait for it.
     fn is_migrated_by(&self, follower: &ObjectName, leader: &ObjectName) -> bool {
-        let (follower, leader) = (self.component(follower), Some(self.component(leader)));
-        let mut services = self.platform.spec.services.iter();
-        services.any(|service| service.name == follower && service.migrated_by == leader)
+        migrations::leader_of(&self.platform.spec, &self.component(follower))
+            == Some(&self.component(leader))
     }
 
     /// `is_routed`: whether a pod of the edge may send requests to a service.
@@ -82,9 +81,11 @@ impl Handover<'_> {
             for old in &undeclared {
                 let name = old.name();
                 let declared = self.declared.iter().filter(|new| {
+                    let may_replace =
+                        || self.may_replace_after_migration(new) || self.takes_host_name(new, old);
                     let is_needed = self.has_used(&new.name(), &name)
                         || is_successor(new, old)
-                        || self.may_replace_after_migration(new, old);
+                        || can_meet_successor(old) && may_replace();
                     is_needed && !self.has_taken_over(new)
                 });
                 let others = retiring.keys().filter(|user| self.has_used(user, &name));
@@ -101,19 +102,51 @@ impl Handover<'_> {
         retiring
     }
 
-    /// Whether `new` has never started because it waits for a migration. It may be `old` under another name, which
-    /// must keep working while that migration fails. A single instance must not meet its successor, so it never stays.
-    fn may_replace_after_migration(&self, new: &Object, old: &Object) -> bool {
-        let (Object::AppService(_), Object::AppService(old)) = (new, old) else {
-            return false;
+    /// Whether `new` has `migratedBy` and lacks its declared spec. It may be about to do the work of `old`, under
+    /// another name or as another kind, so `old` must keep working while that migration fails.
+    fn may_replace_after_migration(&self, new: &Object) -> bool {
+        let name = new.name();
+        migrations::leader_of(&self.platform.spec, &self.component(&name)).is_some()
+            && self.with_declared_spec(&name).is_none()
+    }
+
+    /// The Service to which a short host name leads. Like a route, it leaves a service that can still answer only
+    /// when the declared component is ready.
+    pub(super) fn host_target(&self, host: &HostName) -> String {
+        let declared = self.declared_target(host);
+        let present = self.present_target(host);
+        let present =
+            present.filter(|old| self.can_serve(old) && self.declaration(&declared).is_some());
+        let waits = |_: &ObjectName| self.reason(&declared) != Reason::Available;
+        present.filter(waits).unwrap_or(declared).name
+    }
+
+    /// Whether a short host name moves from `old` to `new`.
+    fn takes_host_name(&self, new: &Object, old: &Object) -> bool {
+        self.platform.spec.host_names.iter().any(|host| {
+            self.declared_target(host) == new.name()
+                && self.present_target(host) == Some(old.name())
+        })
+    }
+
+    fn declared_target(&self, host: &HostName) -> ObjectName {
+        ObjectName::new(
+            Kind::AppService,
+            &self.platform.application.object_name(host.component()),
+        )
+    }
+
+    fn present_target(&self, host: &HostName) -> Option<ObjectName> {
+        let Object::Service(alias) = self.observed.get(Kind::Service, &host.name)? else {
+            return None;
         };
-        let (name, mut services) = (
-            self.component(&new.name()),
-            self.platform.spec.services.iter(),
-        );
-        !old.spec.container.single_instance
-            && self.live(&new.name()).is_none()
-            && services.any(|service| service.name == name && service.migrated_by.is_some())
+        let (service, _) = alias
+            .spec
+            .as_ref()?
+            .external_name
+            .as_ref()?
+            .split_once('.')?;
+        Some(ObjectName::new(Kind::AppService, service))
     }
 
     /// Whether the status has all users but the edge, whose configurations show what it uses.
@@ -254,6 +287,14 @@ fn volumes_of(component: &Object) -> &[Volume] {
         Object::AppService(it) => &it.spec.container.extensions.volumes,
         Object::WorkerPool(it) => &it.spec.extensions.volumes,
         _ => &[],
+    }
+}
+
+/// Whether it is a program that may run beside the one that replaces it.
+fn can_meet_successor(component: &Object) -> bool {
+    match component {
+        Object::AppService(service) => !service.spec.container.single_instance,
+        other => other.kind() == Kind::WorkerPool,
     }
 }
 

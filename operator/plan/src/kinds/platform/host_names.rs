@@ -6,7 +6,7 @@
 use k8s_openapi::api::core::v1::{Service, ServiceSpec};
 use orlop_crds::{AppPlatformSpec, app_platform::HostName};
 
-use super::validate::ValidatedPlatform;
+use super::handover::Handover;
 use crate::{Invalid, Object, names};
 
 pub(super) fn validate(spec: &AppPlatformSpec, application: &str) -> Result<(), Invalid> {
@@ -53,10 +53,11 @@ fn has_service(spec: &AppPlatformSpec, name: &str) -> bool {
             .any(|tier| tier.name == name && tier.spec.external.is_none())
 }
 
-pub(super) fn objects(platform: &ValidatedPlatform) -> Vec<Object> {
+pub(super) fn objects(handover: &Handover<'_>) -> Vec<Object> {
+    let platform = handover.platform;
     let application = &platform.application;
     let alias = |host: &HostName| {
-        let service = application.object_name(host.component());
+        let service = handover.host_target(host);
         Object::from(Service {
             metadata: platform.metadata(host.name.clone()),
             spec: Some(ServiceSpec {

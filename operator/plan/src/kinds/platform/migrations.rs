@@ -58,6 +58,12 @@ fn followers(spec: &AppPlatformSpec) -> impl Iterator<Item = Follower<'_>> {
         })
 }
 
+/// The service whose migration a component waits for.
+pub(super) fn leader_of<'a>(spec: &'a AppPlatformSpec, component: &str) -> Option<&'a str> {
+    let follower = followers(spec).find(|follower| follower.name == component)?;
+    Some(follower.leader)
+}
+
 /// A follower has no migration of its own, so no two services can wait for each other.
 pub(super) fn validate(spec: &AppPlatformSpec) -> Result<(), Invalid> {
     let migrates = |name: &str| {

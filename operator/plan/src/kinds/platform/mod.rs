@@ -146,7 +146,14 @@ impl Reconcile for AppPlatform {
                 );
                 rules::foreign_images(&name, &subject, (&path, &json!(job)), rules)
             });
-        of_components.chain(of_jobs).collect()
+        let volumes = platform.spec.volumes.iter().enumerate();
+        let of_volumes = volumes
+            .filter(|(_, volume)| volume.backup.is_none())
+            .filter_map(|(index, volume)| {
+                let subject = format!("the volume '{}'", volume.name);
+                rules::missing_backup(&name, &subject, &format!("spec.volumes[{index}]"), rules)
+            });
+        of_components.chain(of_jobs).chain(of_volumes).collect()
     }
 
     fn plan(
@@ -178,7 +185,7 @@ impl Reconcile for AppPlatform {
         // The edge refers to the components, so it follows them.
         let secrets = Secrets::new(platform, recorded, observed);
         let volumes = Volumes::new(platform, observed);
-        let hosts = host_names::objects(platform);
+        let hosts = host_names::objects(&handover);
         let policies = isolation.iter().flat_map(|it| &it.policies);
         let first = policies.chain(&secrets.objects).chain(&hosts);
         let first = first.chain(&volumes.claims).cloned();

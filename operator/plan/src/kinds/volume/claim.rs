@@ -161,20 +161,32 @@ impl ValidatedVolume {
         is_unused: bool,
         observed: &'a Observed,
     ) -> Option<&'a Restore> {
-        let since = if is_unused {
-            None
-        } else {
-            Some(self.awaits_restore_since(observed)?)
+        if is_unused {
+            return self.awaited_since(None, observed);
+        }
+        self.awaited_since(Some(&self.awaits_restore_since(observed)?), observed)
+    }
+
+    fn awaited_since<'a>(
+        &self,
+        since: Option<&Time>,
+        observed: &'a Observed,
+    ) -> Option<&'a Restore> {
+        let counts = |restore: &&Restore| restore.metadata.creation_timestamp.as_ref() >= since;
+        // An application that is applied again finds its files, and the Restores that once failed to replace them.
+        let claimed_at = observed
+            .claim(&self.name)
+            .and_then(|claim| claim.metadata.creation_timestamp.as_ref());
+        let is_outdated = |restore: &Restore| {
+            let created_at = restore.metadata.creation_timestamp.as_ref();
+            claimed_at.is_some() && claimed_at < created_at && created_at < self.applied_at.as_ref()
         };
-        let counted = || {
-            self.restores(observed)
-                .filter(|restore| restore.metadata.creation_timestamp >= since)
-        };
+        let counted = || self.restores(observed).filter(counts);
         let is_restored =
             counted().any(|restore| restores::phase(restore) == Some(RestorePhase::Succeeded));
-        counted()
-            .find(|restore| RestorePhase::is_open(restores::phase(restore)))
-            .or(counted().next().filter(|_| !is_restored))
+        self.open_restores(observed)
+            .find(counts)
+            .or(counted().find(|restore| !is_restored && !is_outdated(restore)))
     }
 
     /// The status remembers this, because a Restore that has failed does not show whether the claim was created for it.
@@ -208,8 +220,8 @@ impl ValidatedVolume {
                 .and_then(|claim| claim.metadata.creation_timestamp.clone())
                 .or(lost_at),
             awaits_restore_since: self
-                .awaited(false, observed)
-                .and_then(|_| self.awaits_restore_since(observed)),
+                .awaits_restore_since(observed)
+                .filter(|since| self.awaited_since(Some(since), observed).is_some()),
             uid: bound.and_then(|claim| claim.metadata.uid.clone()).or(uid),
             ..VolumeStatus::default()
         }

@@ -61,6 +61,10 @@ fn each_broken_rule_is_named_and_nothing_is_created() {
             "shop-db must have `backup`",
         ),
         (
+            json!({"volumes": [{"name": "uploads", "size": "1Gi"}]}),
+            "the volume 'uploads' must have `backup`",
+        ),
+        (
             json!({"caches": [{"name": "c", "valkey": {}}]}),
             "`replicasPerShard` of CacheTier/shop-c",
         ),
