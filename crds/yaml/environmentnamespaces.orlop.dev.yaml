@@ -278,7 +278,7 @@ spec:
                   What runs already keeps running. Default: none.
                 properties:
                   backup:
-                    description: "Whether each database must have `backup`. Default: false."
+                    description: "Whether each database and each shared volume must have `backup`. Default: false."
                     type: boolean
                   minBrokerNodes:
                     description: "Lowest `nodes` of a broker. Default: none."
