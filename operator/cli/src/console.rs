@@ -133,7 +133,7 @@ impl Console {
         let has_started =
             |state: ContainerState, _: &PodStatus| state.waiting.is_none().then_some(());
         self.wait_for("start", START_MAX, has_started).await?;
-        streams::connect(self).await.context(Disconnected)?;
+        let output = streams::connect(self).await.context(Disconnected)?;
         let has_ended = |state: ContainerState, pod: &PodStatus| {
             state.terminated.map(|end| (self.was_late(&end, pod), end))
         };
@@ -145,6 +145,11 @@ impl Console {
             bail!(
                 "the command was stopped after {} s: raise `--timeout`",
                 self.timeout.as_secs()
+            );
+        }
+        if output == streams::Output::Damaged {
+            bail!(
+                "the output is binary, and the log of a container changes such data: let the command encode it with `base64`, or use `kubectl exec`"
             );
         }
         if let Some(reason) = end

@@ -46,7 +46,23 @@ async fn a_wrong_queue_is_reported_and_the_right_one_is_listed_and_gets_workers(
             Ok(())
         })
         .await?;
-        pool.lists_and_runs_waiting_jobs().await
+        pool.lists_and_runs_waiting_jobs().await?;
+        let binary = [
+            "run",
+            "app/mails",
+            "-n",
+            namespace.name(),
+            "--",
+            "node",
+            "-p",
+            r"'a\0b'",
+        ];
+        let refusal = namespace.cluster.orlop_succeeds(&binary).await;
+        ensure!(
+            format!("{refusal:?}").contains("the output is binary"),
+            "{refusal:?}"
+        );
+        Ok(())
     })
     .await
 }

@@ -24,8 +24,17 @@ use crate::{Failure, forward::step};
 
 const CHUNK_BYTES: usize = 16 << 10;
 
+/// What the log has made of the output. It drops a carriage return before a line feed, and mixes both
+/// outputs. That is harmless for text, but destroys an archive or a dump.
+#[derive(PartialEq, Eq)]
+pub(super) enum Output {
+    Text,
+    /// It has a zero byte, so it is no text.
+    Damaged,
+}
+
 /// Returns at the end of the output.
-pub(super) async fn connect(console: &Console) -> anyhow::Result<()> {
+pub(super) async fn connect(console: &Console) -> anyhow::Result<Output> {
     let is_terminal = console.has_terminal;
     let streams = AttachParams::default()
         .stdin(true)
@@ -64,7 +73,9 @@ pub(super) async fn connect(console: &Console) -> anyhow::Result<()> {
     };
     let output = async {
         if is_terminal {
-            show_terminal(console, &mut attached).await
+            show_terminal(console, &mut attached)
+                .await
+                .map(|()| Output::Text)
         } else {
             print_log(console, true).await
         }
@@ -75,7 +86,7 @@ pub(super) async fn connect(console: &Console) -> anyhow::Result<()> {
     }
 }
 
-async fn print_log(console: &Console, follow: bool) -> anyhow::Result<()> {
+async fn print_log(console: &Console, follow: bool) -> anyhow::Result<Output> {
     let parameters = LogParams {
         container: Some(console.container.clone()),
         follow,
@@ -88,7 +99,18 @@ async fn print_log(console: &Console, follow: bool) -> anyhow::Result<()> {
         )
         .await?
     );
-    print(async |chunk| log.read(chunk).await).await
+    let mut is_binary = false;
+    print(async |chunk| {
+        let length = log.read(chunk).await?;
+        is_binary |= chunk[..length].contains(&0);
+        Ok(length)
+    })
+    .await?;
+    Ok(if is_binary && !console.has_terminal {
+        Output::Damaged
+    } else {
+        Output::Text
+    })
 }
 
 async fn show_terminal(console: &Console, attached: &mut AttachedProcess) -> anyhow::Result<()> {

@@ -314,6 +314,12 @@ impl Application<'_> {
 
     /// Data that one pod has to itself gets a claim for one writer, and the rest is shared.
     fn add_volumes(&mut self) {
+        let all: Vec<_> = self
+            .programs
+            .iter()
+            .flat_map(|program| &program.mounts)
+            .collect();
+        mounts::report_nested(&all, self.notes);
         let mut pods: BTreeMap<&str, u64> = BTreeMap::new();
         for program in &self.programs {
             let replicas = if program.list == "services" {

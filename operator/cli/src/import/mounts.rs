@@ -389,6 +389,19 @@ pub(super) fn volumes(
     volumes.collect()
 }
 
+/// Each folder of the machine gets storage of its own, also one that is inside another.
+pub(super) fn report_nested(all: &[&Mount], notes: &Notes) {
+    let sources = || {
+        all.iter()
+            .filter_map(|mount| Some((*mount, Path::new(mount.data()?))))
+    };
+    for (mount, inner) in sources() {
+        if sources().any(|(_, outer)| inner != outer && inner.starts_with(outer)) {
+            notes.add(&mount.place, "this folder is no longer a part of the mounted folder above it: mount it in each program that needs its files");
+        }
+    }
+}
+
 pub(super) fn last_part(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }

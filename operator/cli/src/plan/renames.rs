@@ -1,15 +1,58 @@
-//! Generated secrets and shared volumes belong to their names, so a renamed one hides the data of the old name.
+//! Generated secrets and volumes belong to their names, so a renamed one hides the data of the old name.
 
-use orlop_crds::AppPlatformSpec;
+use orlop_crds::{AppPlatformSpec, pod::Volume};
 use orlop_plan::Object;
 
-/// A warning for each list from which one change removes an entry while it adds another.
 pub(super) fn warnings(before: Option<&Object>, after: &Object) -> Vec<String> {
-    let (Some(Object::AppPlatform(before)), Object::AppPlatform(after)) = (before, after) else {
-        return Vec::new();
+    let owner = after.name().name;
+    match (before, after) {
+        (Some(Object::AppPlatform(before)), Object::AppPlatform(after)) => {
+            of_application(&before.spec, &after.spec)
+        }
+        (Some(Object::AppService(before)), Object::AppService(after)) => of_program(
+            &owner,
+            &before.spec.container.extensions.volumes,
+            &after.spec.container.extensions.volumes,
+        ),
+        (Some(Object::WorkerPool(before)), Object::WorkerPool(after)) => of_program(
+            &owner,
+            &before.spec.extensions.volumes,
+            &after.spec.extensions.volumes,
+        ),
+        _ => Vec::new(),
+    }
+}
+
+/// A warning for each path that gets other storage, for example a shared volume in place of its own claim.
+fn of_program(owner: &str, before: &[Volume], after: &[Volume]) -> Vec<String> {
+    let storage = |volume: &Volume| match (&volume.shared, &volume.existing_claim) {
+        (Some(shared), _) => Some(
+            shared
+                .folder
+                .iter()
+                .fold(shared.name.clone(), |claim, folder| {
+                    format!("{claim}/{folder}")
+                }),
+        ),
+        (_, Some(existing)) => Some(existing.name.clone()),
+        _ => volume
+            .claim
+            .as_ref()
+            .map(|_| format!("{owner}-{}", volume.name)),
     };
+    let warning = |volume: &Volume| {
+        let (path, new) = (volume.path.as_ref()?, storage(volume)?);
+        let old = storage(before.iter().find(|old| old.path == volume.path)?)?;
+        (old != new)
+            .then(|| format!("{path} moves from '{old}' to '{new}', and its files are not copied"))
+    };
+    after.iter().filter_map(warning).collect()
+}
+
+/// A warning for each list from which one change removes an entry while it adds another.
+fn of_application(before: &AppPlatformSpec, after: &AppPlatformSpec) -> Vec<String> {
     let renamed = |names: fn(&AppPlatformSpec) -> Vec<&String>| {
-        let (old, new) = (names(&before.spec), names(&after.spec));
+        let (old, new) = (names(before), names(after));
         Some((
             *old.iter().find(|name| !new.contains(name))?,
             *new.iter().find(|name| !old.contains(name))?,
@@ -19,7 +62,7 @@ pub(super) fn warnings(before: Option<&Object>, after: &Object) -> Vec<String> {
         format!("the secret '{new}' does not get the value of the removed '{old}': keep the old name if data is encrypted with it")
     });
     let volume = renamed(|spec| spec.volumes.iter().map(|volume| &volume.name).collect()).map(|(old, new)| {
-        format!("the volume '{new}' does not get the files of the removed '{old}', whose claim stays")
+        format!("the volume '{new}' does not get the files of the removed '{old}', whose claim stays and gets no more backups")
     });
     secret.into_iter().chain(volume).collect()
 }
@@ -30,6 +73,27 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_path_that_gets_another_claim_or_folder_gets_a_warning() {
+        let volumes = |field: &str, source| -> Vec<Volume> {
+            serde_json::from_value(json!([{"name": "media", "path": "/media", field: source}]))
+                .unwrap()
+        };
+        let own = volumes("claim", json!({"size": "1Gi"}));
+        let warning = |after: Vec<Volume>| of_program("web", &own, &after).concat();
+        assert_eq!(
+            warning(volumes("existingClaim", json!({"name": "web-media"}))),
+            ""
+        );
+        assert_eq!(
+            warning(volumes(
+                "shared",
+                json!({"name": "shop.files", "folder": "media"})
+            )),
+            "/media moves from 'web-media' to 'shop.files/media', and its files are not copied"
+        );
+    }
 
     #[test]
     fn only_an_entry_that_takes_the_place_of_another_gets_a_warning() {

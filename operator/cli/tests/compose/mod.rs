@@ -247,13 +247,14 @@ services:
     ports: ['80:80']
     volumes: ['./etc:/etc/app:ro', 'media:/media']
   mailer: {build: {target: app, context: .}, image: mailer, volumes: ['media:/media']}
-  tools: {build: {context: ., target: tools}}";
+  tools: {build: {context: ., target: tools}, volumes: ['./data:/a', './data/in:/b']}";
     let files = [
         ("compose.yaml", file),
         ("etc/main.conf", "a"),
         ("etc/sites/on/shop.conf", "b"),
     ];
-    let (manifest, _) = import(&Folder::new("import-builds"), &files);
+    let (manifest, notes) = import(&Folder::new("import-builds"), &files);
+    assert_eq!(notes.matches("no longer a part of").count(), 1, "{notes}");
     let services = spec(&manifest)["services"].take();
     let of_each = |list: &Value, field: &str| -> Value {
         list.as_array()
