@@ -172,6 +172,8 @@ impl Facts<'_> {
         });
         let ready = pods.clone().filter(|pod| pod_status::is_ready(pod));
         let has_port = matches!(subject, Object::AppService(service) if service.spec.has_port());
+        // Such as a service that only exists for its migration.
+        let has_no_replicas = matches!(subject, Object::AppService(service) if service.spec.template.replicas == Some(0));
         match subject.kind() {
             Kind::AppService if has_port => self.requests(subject, ready),
             Kind::AppService | Kind::WorkerPool => match revision_in_use(subject, ready) {
@@ -180,6 +182,7 @@ impl Facts<'_> {
                     revision,
                     replicas,
                 },
+                None if has_no_replicas => Users::NotApplied,
                 None if subject.kind() == Kind::AppService => Users::NotRunning,
                 None => Users::NotWorked,
             },

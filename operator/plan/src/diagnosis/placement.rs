@@ -19,6 +19,8 @@ const OUT_OF_REACH: [&str; 5] = [
     "volume node affinity",
     "available volume zone",
 ];
+/// A volume exists, and the nodes are not in its zone.
+const ELSEWHERE: [&str; 2] = ["PersistentVolume's node affinity", "volume node affinity"];
 /// The setting behind each refusal. A node is named with its first refusal only, and the scheduler checks
 /// resources last. So a node that lacks them is the closest to taking the pod.
 const SETTINGS: [(&str, &str); 2] = [
@@ -43,6 +45,11 @@ pub(super) fn unschedulable(pod: &Pod) -> Option<Cause> {
         );
         return Some(if says(&UNBOUND) {
             cause
+        } else if says(&ELSEWHERE) && claims(pod) > 1 {
+            cause.with_fix(Fix::outside(
+                "one node must reach all volumes of the pod: check that their zones have nodes; if they are in different zones, \
+                 take back the change that added one, and use a single volume or ReadWriteMany",
+            ))
         } else {
             without_field(cause)
         });
@@ -52,6 +59,13 @@ pub(super) fn unschedulable(pod: &Pod) -> Option<Cause> {
         Some((_, setting)) => cause.with_fix(Fix::change(*setting, Reason::Unschedulable.fix())),
         None => without_field(cause),
     })
+}
+
+fn claims(pod: &Pod) -> usize {
+    let volumes = pod.spec.iter().flat_map(|spec| &spec.volumes).flatten();
+    volumes
+        .filter(|volume| volume.persistent_volume_claim.is_some())
+        .count()
 }
 
 pub(super) fn unmounted(pod: &Pod, observed: &Observed) -> Option<Cause> {

@@ -128,6 +128,9 @@ fn a_service_without_a_port_is_not_said_to_answer_requests() {
     let mut shop = Shop::new(Reason::CrashLooping, json!({"activeRevision": "a"}));
     shop.objects[0]["spec"] = json!({"image": "web"});
     assert_eq!(shop.explained()[1], Users::NotRunning.to_string());
+    shop.objects[0]["spec"]["replicas"] = json!(0);
+    assert_eq!(shop.explained()[1], Users::NotApplied.to_string());
+    shop.objects[0]["spec"]["replicas"] = json!(1);
     assert_eq!(
         shop.with_ready_pod("a").explained()[1],
         "jobs go to 1 ready worker of revision a"

@@ -2,13 +2,20 @@
 
 use jiff::Timestamp;
 use orlop_crds::{AppPlatform, AppPlatformStatus};
-use orlop_plan::{Kind, Object, Observed, Write};
+use orlop_plan::{Images, Kind, Object, Observed, Settings, Write};
 use serde_json::{Value, json};
 
 use crate::{
     pass::{plan, store},
-    render::settings,
+    render,
 };
+
+fn settings() -> Settings {
+    Settings {
+        images: Images::of("acme", "1"),
+        ..render::settings()
+    }
+}
 
 fn application(spec: &Value) -> AppPlatform {
     serde_json::from_value(json!({
@@ -141,6 +148,16 @@ fn a_removed_program_stays_while_a_possible_successor_waits_for_the_migration() 
         spec("1", vec![service("old")], vec![]),
         spec("1", vec![], vec![leading_pool]),
     ] {
+        let same_name = if old["workers"] == json!([]) {
+            spec("2", vec![], vec![pool("old", &["a"])])
+        } else {
+            spec("2", vec![service("old")], vec![])
+        };
+        assert_eq!(
+            after_change(&old, &same_name, &mut Observed::default()).retiring[0].name,
+            "old",
+            "{old}"
+        );
         for new in [
             spec("2", vec![service("new")], vec![]),
             spec("2", vec![], vec![pool("new", &["a", "b"])]),
@@ -150,6 +167,33 @@ fn a_removed_program_stays_while_a_possible_successor_waits_for_the_migration() 
                 json!([status.retiring[0].name, status.retiring[0].needed_by]),
                 json!(["old", ["new"]]),
                 "{old} {new}"
+            );
+        }
+    }
+}
+
+#[test]
+fn removed_host_names_and_backups_of_volumes_stay_while_an_old_revision_may_need_them() {
+    let web = |image| json!([{"name": "web", "image": image, "port": 80}]);
+    let old = json!({
+        "services": web("1"),
+        "hostNames": [{"name": "api", "component": "web"}],
+        "volumes": [{"name": "media", "size": "1Gi", "backup": {}}],
+    });
+    for (new, stays) in [(json!({"services": web("2")}), true), (json!({}), false)] {
+        let observed = &mut Observed::default();
+        after_change(&old, &new, observed);
+        for (kind, name) in [
+            (Kind::Service, "api"),
+            (Kind::Deployment, "shop-media-files-backup"),
+        ] {
+            assert_eq!(
+                observed
+                    .children
+                    .iter()
+                    .any(|child| child.kind() == kind && child.name().name == name),
+                stays,
+                "{name} with {new}"
             );
         }
     }

@@ -1,11 +1,14 @@
 //! The loss of a shared volume, and the objects of its backups.
 
 use jiff::Timestamp;
-use orlop_crds::{AppPlatform, Restore};
+use orlop_crds::{AppPlatform, CommonStatus as _, Restore};
 use orlop_plan::{Images, Kind, Object, Observed, Settings, Write};
 use serde_json::{Value, from_value, json};
 
-use crate::{pass::plan, render};
+use crate::{
+    pass::{plan, store},
+    render,
+};
 
 fn application() -> AppPlatform {
     let volumes = json!([{"name": "files", "path": "/files", "shared": {"name": "files"}}]);
@@ -142,24 +145,15 @@ fn only_the_programs_of_a_new_volume_wait_for_its_restore() {
 }
 
 #[test]
-fn an_application_that_is_applied_again_waits_only_for_a_failed_restore_that_is_older_than_its_claim()
- {
-    let at =
-        |minute: u8| serde_json::from_value(json!(format!("2026-01-01T00:0{minute}:00Z"))).unwrap();
-    for (claimed, restored, applied, starts) in
-        [(1, 2, 3, true), (2, 1, 3, false), (2, 3, 1, false)]
-    {
-        let (shop, mut observed) = (&mut application(), with_claim("shop.files", "first"));
+fn new_programs_wait_only_for_a_failed_restore_that_is_not_newer_than_their_claim() {
+    let at = |minute: u8| from_value(json!(format!("2026-01-01T00:0{minute}:00Z"))).unwrap();
+    for (restored, starts) in [(1, false), (2, false), (3, true)] {
+        let mut observed = with_claim("shop.files", "first");
         observed.restores = restore(Some("Refused"));
-        observed.claims[0].metadata.creation_timestamp = at(claimed);
+        observed.claims[0].metadata.creation_timestamp = at(2);
         observed.restores[0].metadata.creation_timestamp = at(restored);
-        shop.metadata.creation_timestamp = at(applied);
-        let services = created(Kind::AppService, shop, &observed);
-        assert_eq!(
-            services["shop-web"].is_object(),
-            starts,
-            "{claimed} {restored} {applied}"
-        );
+        let services = created(Kind::AppService, &mut application(), &observed);
+        assert_eq!(services["shop-web"].is_object(), starts, "{restored}");
     }
 }
 
@@ -203,5 +197,40 @@ fn each_volume_has_its_own_server_and_only_the_spec_can_make_it_root() {
             server["template"]["spec"]["containers"][0]["securityContext"]["runAsUser"].as_i64()
         });
         assert_eq!(users, [expected, None]);
+    }
+}
+
+#[test]
+fn the_job_of_a_restore_that_has_never_started_as_root_is_deleted_when_root_is_no_longer_asked_for()
+{
+    let settings = Settings {
+        images: Images::of("acme", "1"),
+        ..render::settings()
+    };
+    let back: Restore = from_value(json!({
+        "metadata": {"name": "back", "namespace": "test", "uid": "uid-3", "generation": 1},
+        "spec": {"volume": "shop.files", "from": {"oldData": "earlier"}},
+        "status": {"phase": "Accepted"},
+    }))
+    .unwrap();
+    let with_user = |user| {
+        let mut shop = application();
+        shop.spec.services[0].container.extensions.run_as.user = Some(user);
+        Observed {
+            referenced: vec![shop.into()],
+            ..with_claim("shop.files", "first")
+        }
+    };
+    let mut jobs = Vec::new();
+    for write in plan(&back, &with_user(0), &settings, Timestamp::UNIX_EPOCH).writes {
+        store(&mut jobs, write, 1);
+    }
+    for (user, deleted) in [(0, 0), (1000, 1)] {
+        let observed = Observed {
+            children: jobs.clone(),
+            ..with_user(user)
+        };
+        let status = plan(&back, &observed, &settings, Timestamp::UNIX_EPOCH).status;
+        assert_eq!(status.pruning().len(), deleted, "{user}");
     }
 }

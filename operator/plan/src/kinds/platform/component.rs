@@ -50,7 +50,7 @@ fn reported<'a>(
     status: Option<&'a dyn CommonStatus>,
     pending: Option<&'a str>,
 ) -> Result<(&'a dyn CommonStatus, Reason, &'a str), &'a str> {
-    let child = child.ok_or("is being created")?;
+    let child = child.ok_or(pending.unwrap_or("is being created"))?;
     // Another object will replace it.
     if child.metadata().deletion_timestamp.is_some() {
         return Err("is being deleted and will be created again");

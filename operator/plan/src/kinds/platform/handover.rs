@@ -21,7 +21,7 @@ use orlop_crds::{
     pod::{Claim, Volume},
 };
 
-use super::{component, migrations, validate::ValidatedPlatform};
+use super::{component, host_names, migrations, validate::ValidatedPlatform};
 use crate::{
     Kind, Object, ObjectName, Observed, Writes,
     names::EDGE,
@@ -121,6 +121,19 @@ impl Handover<'_> {
         present.filter(waits).unwrap_or(declared).name
     }
 
+    /// Those of these objects that must stay, although they have left the spec. No record shows which revision needs
+    /// a short host name or writes to a shared volume, so all of them stay while any earlier revision may run.
+    pub(super) fn while_old_revisions_run(&self, mut removed: Vec<ObjectName>) -> Vec<ObjectName> {
+        let is_program = |component: &&Object| {
+            matches!(component, Object::AppService(_) | Object::WorkerPool(_))
+        };
+        let mut programs = self.declared.iter().filter(is_program);
+        if !removed.is_empty() && programs.all(|program| self.has_taken_over(program)) {
+            removed.clear();
+        }
+        removed
+    }
+
     /// Whether a short host name moves from `old` to `new`.
     fn takes_host_name(&self, new: &Object, old: &Object) -> bool {
         self.platform.spec.host_names.iter().any(|host| {
@@ -137,15 +150,7 @@ impl Handover<'_> {
     }
 
     fn present_target(&self, host: &HostName) -> Option<ObjectName> {
-        let Object::Service(alias) = self.observed.get(Kind::Service, &host.name)? else {
-            return None;
-        };
-        let (service, _) = alias
-            .spec
-            .as_ref()?
-            .external_name
-            .as_ref()?
-            .split_once('.')?;
+        let service = host_names::target_of(self.observed.get(Kind::Service, &host.name)?)?;
         Some(ObjectName::new(Kind::AppService, service))
     }
 
@@ -169,7 +174,11 @@ impl Handover<'_> {
     /// Whether a component exists and may stay.
     fn can_serve(&self, name: &ObjectName) -> bool {
         self.live(name).is_some_and(|live| {
-            let has_name = |it: &Object| it.metadata().name == live.metadata().name;
+            // A component of another kind does not need the name before its migration has succeeded.
+            let has_name = |new: &Object| {
+                new.metadata().name == live.metadata().name
+                    && !migrations::holds(self, &self.component(name))
+            };
             self.declaration(name).is_some()
                 || !(self.declared.iter().any(has_name) || self.blocks_a_volume(live))
         })

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{Service, ServiceSpec};
 use orlop_crds::{AppPlatformSpec, app_platform::HostName};
 
 use super::handover::Handover;
-use crate::{Invalid, Object, names};
+use crate::{Invalid, Object, ObjectName, Observed, names};
 
 pub(super) fn validate(spec: &AppPlatformSpec, application: &str) -> Result<(), Invalid> {
     for host in &spec.host_names {
@@ -51,6 +51,32 @@ fn has_service(spec: &AppPlatformSpec, name: &str) -> bool {
             .brokers
             .iter()
             .any(|tier| tier.name == name && tier.spec.external.is_none())
+}
+
+/// The name of the Service to which an alias leads. `None` for any other object.
+pub(super) fn target_of(alias: &Object) -> Option<&str> {
+    let Object::Service(alias) = alias else {
+        return None;
+    };
+    alias
+        .spec
+        .as_ref()?
+        .external_name
+        .as_ref()?
+        .split('.')
+        .next()
+}
+
+/// The aliases whose names have left the spec.
+pub(super) fn removed(spec: &AppPlatformSpec, observed: &Observed) -> Vec<ObjectName> {
+    let aliases = observed
+        .children
+        .iter()
+        .filter(|child| target_of(child).is_some());
+    aliases
+        .map(Object::name)
+        .filter(|alias| spec.host_names.iter().all(|host| host.name != alias.name))
+        .collect()
 }
 
 pub(super) fn objects(handover: &Handover<'_>) -> Vec<Object> {

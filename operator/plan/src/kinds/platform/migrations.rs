@@ -64,6 +64,17 @@ pub(super) fn leader_of<'a>(spec: &'a AppPlatformSpec, component: &str) -> Optio
     Some(follower.leader)
 }
 
+/// Whether a component has `migratedBy`, and that migration has not succeeded for the declared spec.
+pub(super) fn holds(components: &Handover<'_>, component: &str) -> bool {
+    let platform = components.platform;
+    leader_of(&platform.spec, component).is_some_and(|leader| {
+        let leader = ObjectName::new(Kind::AppService, &platform.application.object_name(leader));
+        !components
+            .with_declared_spec(&leader)
+            .is_some_and(is_migrated)
+    })
+}
+
 /// A follower has no migration of its own, so no two services can wait for each other.
 pub(super) fn validate(spec: &AppPlatformSpec) -> Result<(), Invalid> {
     let migrates = |name: &str| {
@@ -113,10 +124,7 @@ impl Waiting {
             kind, name, leader, ..
         } in followers(&platform.spec)
         {
-            if components
-                .with_declared_spec(&object(Kind::AppService, leader))
-                .is_some_and(is_migrated)
-            {
+            if !holds(components, name) {
                 continue;
             }
             waiting.leaders.insert(leader.to_owned());

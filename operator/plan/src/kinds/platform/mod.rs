@@ -202,6 +202,11 @@ impl Reconcile for AppPlatform {
         keep.extend(volumes.complete(&mut objects));
         // A Secret that lacks its value is not among the objects, and must not be deleted.
         keep.extend(secrets::to_read(platform));
+        let removed = [
+            host_names::removed(&platform.spec, observed),
+            volumes.removed_servers(),
+        ];
+        keep.extend(handover.while_old_revisions_run(removed.concat()));
         keep.extend(retiring.keys().chain(held.keys()).cloned());
         keep.extend(edge.into_iter().flat_map(|edge| edge.keep(observed)));
         let mut writes = Writes::new(objects, keep, recorded, observed);

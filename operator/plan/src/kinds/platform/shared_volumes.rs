@@ -1,7 +1,9 @@
 //! The volumes of an application. It creates their claims, and its programs refer to them by their short names.
 
 use jiff::Timestamp;
-use orlop_crds::{AppPlatformSpec, AppPlatformStatus, Reason, RootCause, pod::Volume};
+use orlop_crds::{
+    AppPlatformSpec, AppPlatformStatus, Reason, RootCause, app_platform::SharedVolume, pod::Volume,
+};
 
 use super::validate::ValidatedPlatform;
 use crate::{
@@ -130,6 +132,30 @@ impl<'a> Volumes<'a> {
             keep.extend(volume.drills(self.observed));
         }
         keep
+    }
+
+    /// The objects of the backup servers whose volumes have left the spec. Those of one server have one name.
+    pub(super) fn removed_servers(&self) -> Vec<ObjectName> {
+        let is_removed_server = |child: &ObjectName| {
+            child.kind == Kind::Deployment
+                && child.name.ends_with(SharedVolume::BACKUP_SUFFIX)
+                && self.all.iter().all(|volume| volume.server() != child.name)
+        };
+        let servers = self
+            .observed
+            .children
+            .iter()
+            .map(Object::name)
+            .filter(is_removed_server);
+        let kinds = [
+            Kind::Deployment,
+            Kind::Service,
+            Kind::Secret,
+            Kind::ConfigMap,
+        ];
+        servers
+            .flat_map(|server| kinds.map(|kind| ObjectName::new(kind, &server.name)))
+            .collect()
     }
 
     pub(super) fn report(self, report: &mut Report<AppPlatformStatus>, now: Timestamp) {

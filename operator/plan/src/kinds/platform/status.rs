@@ -39,7 +39,12 @@ pub(super) fn status(
         let applied = written
             .contains(&name)
             .then_some("its new spec is being applied");
-        component::status(component, &name, child, held.or(applied))
+        component::status(
+            component,
+            &name,
+            child,
+            held.or(applied.filter(|_| child.is_some())),
+        )
     });
     let certificates = edge.map(|edge| edge.certificates.status());
     let edge = edge.map(|edge| edge_status(platform, edge, observed, written, now));

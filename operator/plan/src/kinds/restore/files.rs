@@ -89,6 +89,9 @@ pub(super) fn plan(
             objects.push(new_job(restore, name, source.as_ref(), observed)?.into());
             Ok(restore.recorded.clone())
         }),
+        Some((_, Some(job))) if waits_as_root_in_vain(restore, job, observed) => {
+            Ok(restore.recorded.clone())
+        }
         // A Job whose pod was removed with its answer is deleted, and runs again.
         Some((_, Some(job))) => follow(restore, job, observed, now)
             .inspect(|_| keep.push(job::name(job)))
@@ -121,6 +124,24 @@ pub(super) fn plan(
             Writes::new(objects, keep, recorded, observed),
         )
     }
+}
+
+/// Whether a Job for root has never started, and the spec no longer asks for root. The namespace may forbid that user,
+/// so the Job is deleted and created again.
+fn waits_as_root_in_vain(restore: &ValidatedRestore, job: &Job, observed: &Observed) -> bool {
+    let user = || {
+        let pod = job.spec.as_ref()?.template.spec.as_ref()?;
+        pod.containers
+            .first()?
+            .security_context
+            .as_ref()?
+            .run_as_user
+    };
+    user() == Some(0)
+        && !job::is_finished(job)
+        && !job::has_started(job, observed)
+        && ValidatedVolume::find(&restore.subject, &restore.settings, observed)
+            .is_ok_and(|volume| volume.fixed_user != Some(0))
 }
 
 /// `None` if nothing is left to do.

@@ -173,13 +173,14 @@ impl ValidatedVolume {
         observed: &'a Observed,
     ) -> Option<&'a Restore> {
         let counts = |restore: &&Restore| restore.metadata.creation_timestamp.as_ref() >= since;
-        // An application that is applied again finds its files, and the Restores that once failed to replace them.
-        let claimed_at = observed
-            .claim(&self.name)
-            .and_then(|claim| claim.metadata.creation_timestamp.as_ref());
+        // A claim that is older than a failed Restore has the files from before, for example if its application is
+        // applied again.
+        let claim = observed.claim(&self.name);
+        let claimed_at = claim.and_then(|claim| claim.metadata.creation_timestamp.as_ref());
         let is_outdated = |restore: &Restore| {
-            let created_at = restore.metadata.creation_timestamp.as_ref();
-            claimed_at.is_some() && claimed_at < created_at && created_at < self.applied_at.as_ref()
+            since.is_none()
+                && claimed_at.is_some()
+                && claimed_at < restore.metadata.creation_timestamp.as_ref()
         };
         let counted = || self.restores(observed).filter(counts);
         let is_restored =

@@ -8,7 +8,7 @@ mod claim;
 
 use k8s_openapi::{
     api::core::v1::{PodTemplateSpec, Volume, VolumeMount},
-    apimachinery::pkg::apis::meta::v1::{Condition, Time},
+    apimachinery::pkg::apis::meta::v1::Condition,
 };
 use orlop_contract::volume::FILES_DIR;
 use orlop_crds::{
@@ -43,8 +43,6 @@ pub(crate) struct ValidatedVolume {
     pub(crate) fixed_user: Option<i64>,
     pub(crate) image: String,
     cluster_domain: String,
-    /// Creation time of the application.
-    applied_at: Option<Time>,
     /// UID of the lost claim that a user has given up.
     given_up: Option<String>,
     /// Volumes that have just left the spec. If this one is new, it may be one of them under another name.
@@ -145,7 +143,6 @@ impl ValidatedVolume {
                 .or(root),
             image: settings.images.volume_backup.clone(),
             cluster_domain: settings.cluster_domain.clone(),
-            applied_at: application.metadata.creation_timestamp.clone(),
             given_up: annotation(
                 &application.metadata,
                 &claim::replacement_annotation(declared),
