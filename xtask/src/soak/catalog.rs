@@ -131,8 +131,7 @@ const APPS: Soak = Soak {
         let node = script::tools(progress)?.join("bin/node");
         Ok(vec![("ORLOP_NODE".to_owned(), node.display().to_string())])
     },
-    // Each of them waits twice for idle workers.
-    at_once: 3,
+    // They run one by one. Their pods request no processor time, and n8n gives up a start that takes too long.
     ..LIVE
 };
 
