@@ -90,7 +90,7 @@ async fn each_format_of_mongodb_replaces_the_data_unless_it_is_cut_off() -> Resu
         manifest["spec"] = json!({"mongodb": {"members": 1}});
         namespace.start(&manifest).await?;
         let script = r#"
-            tool() { orlop db connect -- bash -c '"$NAMESPACE" --quiet --uri "${MONGODB_URI/\/app\?//?}" "$@"' "$@"; }
+            tool() { orlop db connect -- bash -c '"$0" --quiet --uri "${MONGODB_URI/\/app\?//?}" "$@"' "$@"; }
             has() { test "$(tool mongoexport -d app -c boats | wc -l)" = "$1"; }
             seq -f '{"n": %g}' 500 | tool mongoimport -d harbour -c boats
             tool mongodump -d harbour --archive=archive; tool mongodump -d harbour --gzip --archive=packed
