@@ -43,6 +43,16 @@ pub struct Volume {
     pub shared: Option<SharedFolder>,
 }
 
+impl Volume {
+    /// Name of the PersistentVolumeClaim for `claim` or `existingClaim`, in a volume of the object `owner`.
+    #[must_use]
+    pub fn claim_name(&self, owner: &str) -> Option<String> {
+        let existing = self.existing_claim.as_ref().map(|claim| claim.name.clone());
+        let own = self.claim.as_ref();
+        existing.or_else(|| own.map(|_| format!("{owner}-{}", self.name)))
+    }
+}
+
 /// Folder of a shared volume.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]

@@ -250,6 +250,15 @@ fn name(path: &Path) -> String {
         .into_owned()
 }
 
+/// The files that become one ConfigMap or Secret.
+struct Copied {
+    /// Path of their folder below the mounted one, such as `/conf.d`. Empty for the mounted one itself.
+    below: String,
+    files: Files,
+    /// The settings of their volume.
+    source: Value,
+}
+
 /// Copies a file, or a folder with all its subfolders. After an error, nothing is copied.
 fn copied(path: &Path, values: &mut Values) -> io::Result<Contents> {
     let copies = if path.is_dir() {
@@ -257,18 +266,22 @@ fn copied(path: &Path, values: &mut Values) -> io::Result<Contents> {
     } else {
         let (files, mut source) = of_files(&[path.to_owned()])?;
         source["key"] = json!(valid_key(&name(path)));
-        vec![(String::new(), files, source)]
+        vec![Copied {
+            below: String::new(),
+            files,
+            source,
+        }]
     };
-    let contents = copies.into_iter().map(|(below, files, mut source)| {
-        let (field, object) = values.files(&(name(path) + &below), files);
-        source["name"] = json!(object);
-        (below, Content::Other(field, source))
+    let contents = copies.into_iter().map(|mut copy| {
+        let (field, object) = values.files(&(name(path) + &copy.below), copy.files);
+        copy.source["name"] = json!(object);
+        (copy.below, Content::Other(field, copy.source))
     });
     Ok(contents.collect())
 }
 
-/// Each folder that has files, with its path below `top`, these files, and the settings of its volume.
-fn folders(top: &Path) -> io::Result<Vec<(String, Files, Value)>> {
+/// Reads `top` and its subfolders, and leaves out those without files.
+fn folders(top: &Path) -> io::Result<Vec<Copied>> {
     let (mut found, mut unread) = (Vec::new(), vec![(String::new(), top.to_owned())]);
     // The limit also ends a loop of links.
     for _ in 0..FOLDERS_MAX {
@@ -298,7 +311,11 @@ fn folders(top: &Path) -> io::Result<Vec<(String, Files, Value)>> {
         );
         if !paths.is_empty() {
             let (files, source) = of_files(&paths)?;
-            found.push((below, files, source));
+            found.push(Copied {
+                below,
+                files,
+                source,
+            });
         }
     }
     if !unread.is_empty() {

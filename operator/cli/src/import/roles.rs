@@ -80,7 +80,7 @@ struct Worker<'a> {
     usual: &'static [&'static str],
     concurrency: u32,
     /// Whether one worker must run also while these queues are empty.
-    stays: bool,
+    must_run_when_idle: bool,
 }
 
 /// `None` if the program is no worker of a known library. Each product comes before the library that it uses.
@@ -93,7 +93,7 @@ fn worker<'a>(program: &Container, words: &[&'a str]) -> Option<Worker<'a>> {
         named,
         usual: &["default"],
         concurrency: 1,
-        stays: false,
+        must_run_when_idle: false,
     };
     Some(if is_worker_of("celery") && is_of("airflow") {
         Worker {
@@ -111,14 +111,14 @@ fn worker<'a>(program: &Container, words: &[&'a str]) -> Option<Worker<'a>> {
         named.retain(|name| name.parse::<u32>().is_err());
         Worker {
             concurrency: 5,
-            stays: true,
+            must_run_when_idle: true,
             ..of("Sidekiq", named)
         }
     } else if is_rq && is_of("netbox") {
         // NetBox refuses to run a script while it sees no worker.
         Worker {
             usual: &["high", "default", "low"],
-            stays: true,
+            must_run_when_idle: true,
             ..of("RQ", queues_of_rq(words))
         }
     } else if is_rq {
@@ -205,7 +205,7 @@ pub(super) fn make_pool(
         .find_map(|number| number.parse().ok());
     spec["concurrency"] = json!(declared.unwrap_or(worker.concurrency));
     spec["scale"] = json!({"max": WORKERS_MAX});
-    if worker.stays {
+    if worker.must_run_when_idle {
         spec["scale"]["min"] = json!(1);
     }
     notes.add(&program.place, format!(

@@ -1,6 +1,9 @@
 //! Generated secrets and volumes belong to their names, so a renamed one hides the data of the old name.
 
-use orlop_crds::{AppPlatformSpec, pod::Volume};
+use orlop_crds::{
+    AppPlatformSpec,
+    pod::{SharedFolder, Volume},
+};
 use orlop_plan::Object;
 
 pub(super) fn warnings(before: Option<&Object>, after: &Object) -> Vec<String> {
@@ -9,36 +12,22 @@ pub(super) fn warnings(before: Option<&Object>, after: &Object) -> Vec<String> {
         (Some(Object::AppPlatform(before)), Object::AppPlatform(after)) => {
             of_application(&before.spec, &after.spec)
         }
-        (Some(Object::AppService(before)), Object::AppService(after)) => of_program(
-            &owner,
-            &before.spec.container.extensions.volumes,
-            &after.spec.container.extensions.volumes,
-        ),
-        (Some(Object::WorkerPool(before)), Object::WorkerPool(after)) => of_program(
-            &owner,
-            &before.spec.extensions.volumes,
-            &after.spec.extensions.volumes,
-        ),
-        _ => Vec::new(),
+        (Some(before), _) => {
+            of_program(&owner, before.declared_volumes(), after.declared_volumes())
+        }
+        (None, _) => Vec::new(),
     }
 }
 
 /// A warning for each path that gets other storage, for example a shared volume in place of its own claim.
 fn of_program(owner: &str, before: &[Volume], after: &[Volume]) -> Vec<String> {
-    let storage = |volume: &Volume| match (&volume.shared, &volume.existing_claim) {
-        (Some(shared), _) => Some(
-            shared
-                .folder
-                .iter()
-                .fold(shared.name.clone(), |claim, folder| {
-                    format!("{claim}/{folder}")
-                }),
-        ),
-        (_, Some(existing)) => Some(existing.name.clone()),
-        _ => volume
-            .claim
-            .as_ref()
-            .map(|_| format!("{owner}-{}", volume.name)),
+    let storage = |volume: &Volume| match &volume.shared {
+        Some(SharedFolder {
+            name,
+            folder: Some(folder),
+        }) => Some(format!("{name}/{folder}")),
+        Some(shared) => Some(shared.name.clone()),
+        None => volume.claim_name(owner),
     };
     let warning = |volume: &Volume| {
         let (path, new) = (volume.path.as_ref()?, storage(volume)?);

@@ -45,7 +45,7 @@ pub(super) fn unschedulable(pod: &Pod) -> Option<Cause> {
         );
         return Some(if says(&UNBOUND) {
             cause
-        } else if says(&ELSEWHERE) && claims(pod) > 1 {
+        } else if says(&ELSEWHERE) && claim_count(pod) > 1 {
             cause.with_fix(Fix::outside(
                 "one node must reach all volumes of the pod: check that their zones have nodes; if they are in different zones, \
                  take back the change that added one, and use a single volume or ReadWriteMany",
@@ -61,7 +61,7 @@ pub(super) fn unschedulable(pod: &Pod) -> Option<Cause> {
     })
 }
 
-fn claims(pod: &Pod) -> usize {
+fn claim_count(pod: &Pod) -> usize {
     let volumes = pod.spec.iter().flat_map(|spec| &spec.volumes).flatten();
     volumes
         .filter(|volume| volume.persistent_volume_claim.is_some())

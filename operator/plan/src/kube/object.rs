@@ -18,7 +18,7 @@ use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
 use kube::core::ApiResource;
-use orlop_crds::CommonStatus;
+use orlop_crds::{CommonStatus, pod::Volume};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -240,6 +240,16 @@ impl Object {
             Self::Job(it) => Some(&mut it.spec.as_mut()?.template),
             Self::StatefulSet(it) => Some(&mut it.spec.as_mut()?.template),
             _ => None,
+        }
+    }
+
+    /// The volumes that a service or a worker pool declares. Empty for other kinds.
+    #[must_use]
+    pub fn declared_volumes(&self) -> &[Volume] {
+        match self {
+            Self::AppService(service) => &service.spec.container.extensions.volumes,
+            Self::WorkerPool(pool) => &pool.spec.extensions.volumes,
+            _ => &[],
         }
     }
 

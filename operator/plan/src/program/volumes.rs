@@ -60,7 +60,7 @@ pub(super) fn volumes<'a>(
             ..SecretVolumeSource::default()
         }),
         empty_dir: volume.scratch.as_ref().map(empty_dir),
-        persistent_volume_claim: claim_name(volume, owner).map(|claim_name| {
+        persistent_volume_claim: volume.claim_name(owner).map(|claim_name| {
             PersistentVolumeClaimVolumeSource {
                 claim_name,
                 read_only: None,
@@ -123,7 +123,7 @@ fn volume_name(declared: &str) -> String {
 pub(super) fn security(declared: &[spec::Volume]) -> PodSecurityContext {
     let has_claim = declared
         .iter()
-        .any(|volume| volume.shared.is_some() || claim_name(volume, "").is_some());
+        .any(|volume| volume.shared.is_some() || volume.claim_name("").is_some());
     PodSecurityContext {
         fs_group: has_claim.then_some(FILE_GROUP),
         fs_group_change_policy: has_claim.then(|| "OnRootMismatch".to_owned()),
@@ -136,17 +136,11 @@ pub(crate) fn without_claims(
     declared: &PodExtensions,
 ) -> (Vec<spec::Volume>, Vec<FurtherContainer>) {
     let mut volumes = declared.volumes.clone();
-    volumes.retain(|volume| claim_name(volume, "").is_none());
+    volumes.retain(|volume| volume.claim_name("").is_none());
     let is_available = |mount: &Mount| volumes.iter().any(|it| it.name == mount.volume);
     let mut sidecars = declared.sidecars.clone();
     sidecars.retain(|sidecar| sidecar.mounts.iter().all(is_available));
     (volumes, sidecars)
-}
-
-fn claim_name(volume: &spec::Volume, owner: &str) -> Option<String> {
-    let existing = volume.existing_claim.as_ref().map(|it| it.name.clone());
-    let own = volume.claim.as_ref();
-    existing.or_else(|| own.map(|_| format!("{owner}-{}", volume.name)))
 }
 
 /// The claims that Orlop creates. `metadata` makes the metadata of an object that is deleted with
@@ -159,7 +153,7 @@ pub(crate) fn claims(
     let own = |volume: &spec::Volume| {
         Some(claim(
             volume.claim.as_ref()?,
-            metadata(claim_name(volume, owner)?),
+            metadata(volume.claim_name(owner)?),
         ))
     };
     declared.iter().filter_map(own).collect()
@@ -207,6 +201,6 @@ pub(crate) fn claim_names(
     declared: &[spec::Volume],
     owner: &str,
 ) -> impl Iterator<Item = ObjectName> {
-    let names = declared.iter().filter_map(|it| claim_name(it, owner));
+    let names = declared.iter().filter_map(|it| it.claim_name(owner));
     names.map(|name| ObjectName::new(Kind::PersistentVolumeClaim, &name))
 }

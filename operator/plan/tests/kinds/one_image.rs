@@ -10,7 +10,8 @@ use crate::{
     render,
 };
 
-fn settings() -> Settings {
+/// With the images of Orlop's own programs, which migrations and backups need.
+pub(crate) fn settings() -> Settings {
     Settings {
         images: Images::of("acme", "1"),
         ..render::settings()

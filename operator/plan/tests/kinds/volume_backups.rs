@@ -2,12 +2,12 @@
 
 use jiff::Timestamp;
 use orlop_crds::{AppPlatform, CommonStatus as _, Restore};
-use orlop_plan::{Images, Kind, Object, Observed, Settings, Write};
+use orlop_plan::{Kind, Object, Observed, Write};
 use serde_json::{Value, from_value, json};
 
 use crate::{
+    one_image::settings,
     pass::{plan, store},
-    render,
 };
 
 fn application() -> AppPlatform {
@@ -26,11 +26,7 @@ fn application() -> AppPlatform {
 
 /// Makes one pass, and returns the objects of this kind that it creates, by their names.
 fn created(kind: Kind, application: &mut AppPlatform, observed: &Observed) -> Value {
-    let settings = Settings {
-        images: Images::of("acme", "1"),
-        ..render::settings()
-    };
-    let planned = plan(application, observed, &settings, Timestamp::UNIX_EPOCH);
+    let planned = plan(application, observed, &settings(), Timestamp::UNIX_EPOCH);
     application.status = Some(planned.status);
     let named = |object: Object| (object.name().name, object.to_value().unwrap());
     let objects = planned.writes.into_iter().filter_map(|write| match write {
@@ -203,10 +199,6 @@ fn each_volume_has_its_own_server_and_only_the_spec_can_make_it_root() {
 #[test]
 fn the_job_of_a_restore_that_has_never_started_as_root_is_deleted_when_root_is_no_longer_asked_for()
 {
-    let settings = Settings {
-        images: Images::of("acme", "1"),
-        ..render::settings()
-    };
     let back: Restore = from_value(json!({
         "metadata": {"name": "back", "namespace": "test", "uid": "uid-3", "generation": 1},
         "spec": {"volume": "shop.files", "from": {"oldData": "earlier"}},
@@ -222,7 +214,7 @@ fn the_job_of_a_restore_that_has_never_started_as_root_is_deleted_when_root_is_n
         }
     };
     let mut jobs = Vec::new();
-    for write in plan(&back, &with_user(0), &settings, Timestamp::UNIX_EPOCH).writes {
+    for write in plan(&back, &with_user(0), &settings(), Timestamp::UNIX_EPOCH).writes {
         store(&mut jobs, write, 1);
     }
     for (user, deleted) in [(0, 0), (1000, 1)] {
@@ -230,7 +222,7 @@ fn the_job_of_a_restore_that_has_never_started_as_root_is_deleted_when_root_is_n
             children: jobs.clone(),
             ..with_user(user)
         };
-        let status = plan(&back, &observed, &settings, Timestamp::UNIX_EPOCH).status;
+        let status = plan(&back, &observed, &settings(), Timestamp::UNIX_EPOCH).status;
         assert_eq!(status.pruning().len(), deleted, "{user}");
     }
 }

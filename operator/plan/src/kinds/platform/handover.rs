@@ -1,6 +1,6 @@
 //! The order in which work moves from one component to another, for example after a rename.
 //!
-//! - A route moves when its new component is ready: see [`routes`]. So does a short host name.
+//! - A route moves when its new component is ready: see [`routes`]. So does a short host name: see [`hosts`].
 //! - A service or a worker pool that replaces a service which it uses keeps its old spec until the
 //!   new one is ready.
 //! - A component that is no longer declared *retires*: it is deleted when nothing needs it any more.
@@ -10,18 +10,19 @@
 //! A component that holds a name or a volume which another one needs never stays. The other one
 //! could not become ready.
 
+pub(super) mod hosts;
 pub(super) mod routes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use orlop_crds::{
     Api, AppPlatformStatus, CommonStatus as _, Reason,
-    app_platform::{HostName, RetiringComponent},
+    app_platform::RetiringComponent,
     app_service::UseTarget,
     pod::{Claim, Volume},
 };
 
-use super::{component, host_names, migrations, validate::ValidatedPlatform};
+use super::{component, migrations, validate::ValidatedPlatform};
 use crate::{
     Kind, Object, ObjectName, Observed, Writes,
     names::EDGE,
@@ -75,6 +76,11 @@ impl Handover<'_> {
             .filter(|it| it.kind().is_own() && self.declaration(&it.name()).is_none())
             .filter(|it| self.can_serve(&it.name()))
             .collect();
+        let unmigrated = self
+            .declared
+            .iter()
+            .filter(|new| self.awaits_migration(new));
+        let unmigrated: BTreeSet<_> = unmigrated.map(Object::name).collect();
         let mut retiring = Retiring::new();
         // Each round finds the components that those of the last round use.
         for _ in 0..undeclared.len() {
@@ -82,7 +88,7 @@ impl Handover<'_> {
                 let name = old.name();
                 let declared = self.declared.iter().filter(|new| {
                     let may_replace =
-                        || self.may_replace_after_migration(new) || self.takes_host_name(new, old);
+                        || unmigrated.contains(&new.name()) || hosts::moves_between(self, old, new);
                     let is_needed = self.has_used(&new.name(), &name)
                         || is_successor(new, old)
                         || can_meet_successor(old) && may_replace();
@@ -102,23 +108,12 @@ impl Handover<'_> {
         retiring
     }
 
-    /// Whether `new` has `migratedBy` and lacks its declared spec. It may be about to do the work of `old`, under
-    /// another name or as another kind, so `old` must keep working while that migration fails.
-    fn may_replace_after_migration(&self, new: &Object) -> bool {
-        let name = new.name();
+    /// Whether a component has `migratedBy` and lacks its declared spec. It may be about to do the work of a removed
+    /// program, under another name or as another kind, so that one must keep working while the migration fails.
+    fn awaits_migration(&self, declared: &Object) -> bool {
+        let name = declared.name();
         migrations::leader_of(&self.platform.spec, &self.component(&name)).is_some()
             && self.with_declared_spec(&name).is_none()
-    }
-
-    /// The Service to which a short host name leads. Like a route, it leaves a service that can still answer only
-    /// when the declared component is ready.
-    pub(super) fn host_target(&self, host: &HostName) -> String {
-        let declared = self.declared_target(host);
-        let present = self.present_target(host);
-        let present =
-            present.filter(|old| self.can_serve(old) && self.declaration(&declared).is_some());
-        let waits = |_: &ObjectName| self.reason(&declared) != Reason::Available;
-        present.filter(waits).unwrap_or(declared).name
     }
 
     /// Those of these objects that must stay, although they have left the spec. No record shows which revision needs
@@ -132,26 +127,6 @@ impl Handover<'_> {
             removed.clear();
         }
         removed
-    }
-
-    /// Whether a short host name moves from `old` to `new`.
-    fn takes_host_name(&self, new: &Object, old: &Object) -> bool {
-        self.platform.spec.host_names.iter().any(|host| {
-            self.declared_target(host) == new.name()
-                && self.present_target(host) == Some(old.name())
-        })
-    }
-
-    fn declared_target(&self, host: &HostName) -> ObjectName {
-        ObjectName::new(
-            Kind::AppService,
-            &self.platform.application.object_name(host.component()),
-        )
-    }
-
-    fn present_target(&self, host: &HostName) -> Option<ObjectName> {
-        let service = host_names::target_of(self.observed.get(Kind::Service, &host.name)?)?;
-        Some(ObjectName::new(Kind::AppService, service))
     }
 
     /// Whether the status has all users but the edge, whose configurations show what it uses.
@@ -190,8 +165,10 @@ impl Handover<'_> {
             volumes::claim_names(volumes, &owner.name().name).collect()
         };
         let others = self.declared.iter().filter(|it| it.name() != live.name());
-        let wanted: BTreeSet<_> = others.flat_map(|it| claims(volumes_of(it), it)).collect();
-        volumes_of(live).iter().any(|volume| {
+        let wanted: BTreeSet<_> = others
+            .flat_map(|it| claims(it.declared_volumes(), it))
+            .collect();
+        live.declared_volumes().iter().any(|volume| {
             // The component has read the access modes of existing claims.
             let own = volume.claim.as_ref();
             own.map_or_else(|| has_exclusive_volume(live), Claim::is_exclusive)
@@ -289,14 +266,6 @@ fn has_exclusive_volume(component: &Object) -> bool {
         _ => None,
     };
     volume().is_some()
-}
-
-fn volumes_of(component: &Object) -> &[Volume] {
-    match component {
-        Object::AppService(it) => &it.spec.container.extensions.volumes,
-        Object::WorkerPool(it) => &it.spec.extensions.volumes,
-        _ => &[],
-    }
 }
 
 /// Whether it is a program that may run beside the one that replaces it.

@@ -6,7 +6,7 @@
 use k8s_openapi::api::core::v1::{Service, ServiceSpec};
 use orlop_crds::{AppPlatformSpec, app_platform::HostName};
 
-use super::handover::Handover;
+use super::handover::{Handover, hosts};
 use crate::{Invalid, Object, ObjectName, Observed, names};
 
 pub(super) fn validate(spec: &AppPlatformSpec, application: &str) -> Result<(), Invalid> {
@@ -83,7 +83,7 @@ pub(super) fn objects(handover: &Handover<'_>) -> Vec<Object> {
     let platform = handover.platform;
     let application = &platform.application;
     let alias = |host: &HostName| {
-        let service = handover.host_target(host);
+        let service = hosts::target(handover, host);
         Object::from(Service {
             metadata: platform.metadata(host.name.clone()),
             spec: Some(ServiceSpec {

@@ -155,7 +155,8 @@ impl ValidatedVolume {
     }
 
     /// The Restore without which programs would find the volume empty. One that has failed counts as long as none
-    /// has succeeded. With `is_unused` all Restores count, and otherwise only those for a claim that was lost.
+    /// has succeeded. A volume that `is_unused` waits for any Restore, except a failed one that is newer than its
+    /// claim. A volume in use waits only for those that were created for its lost claim.
     pub(crate) fn awaited<'a>(
         &self,
         is_unused: bool,

@@ -22,10 +22,7 @@ use orlop_crds::{
 };
 use serde_json::Value;
 
-use super::{
-    claim_name,
-    shared::{self, OneNode},
-};
+use super::shared::{self, OneNode};
 use crate::{
     Invalid, Kind, Object, ObjectName, Observed,
     diagnosis::Cause,
@@ -164,7 +161,7 @@ pub(crate) struct ExclusiveClaims {
 impl ExclusiveClaims {
     pub(crate) fn new(mounter: &Mounter<'_>, observed: &Observed) -> Self {
         let declared = mounter.volumes.iter().filter_map(|volume| {
-            let claim = claim_name(volume, mounter.name)?;
+            let claim = volume.claim_name(mounter.name)?;
             let is_exclusive = match &volume.claim {
                 Some(own) => own.is_exclusive(),
                 None => is_exclusive(&claim, observed),
