@@ -4,7 +4,7 @@
 use orlop_contract::types::Publish;
 use orlop_contract::{
     api::{ApiConfig, ApiLimits, Auth, Graphql, Per, Rate, WithoutCache},
-    types::{TYPES_MAX, Type},
+    types::{COLUMN_NAME, TYPES_MAX, Type},
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -18,6 +18,12 @@ pub struct Api {
     /// Name of the DatabaseTier that stores all objects. In an AppPlatform, name of the component.
     #[schemars(length(min = 1, max = 52), regex(pattern = rules::LABEL))]
     pub database: String,
+
+    /// Schema of the tables in that database. Set it when you rename an API, so that the API keeps
+    /// its objects and users. Default: the name of the API, with underscores for dashes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 60), regex(pattern = COLUMN_NAME))]
+    pub schema: Option<String>,
 
     /// Name of the CacheTier for the types with `cache` and for rate limits. In an AppPlatform, name
     /// of the component. Default: none, and all reads go to the database.
@@ -136,13 +142,20 @@ impl Api {
         ApiConfig {
             name: name.to_owned(),
             base_path: self.base_path.clone().unwrap_or_default(),
-            schema: name.replace('-', "_"),
+            schema: self.schema(name),
             types: self.types.clone(),
             limits: self.limits.clone().unwrap_or_default().config(),
             auth: self.auth.clone(),
             graphql: self.graphql.clone(),
             ..ApiConfig::default()
         }
+    }
+
+    /// Schema of the tables. `name` is that of the component.
+    #[must_use]
+    pub fn schema(&self, name: &str) -> String {
+        let derived = || name.replace('-', "_");
+        self.schema.clone().unwrap_or_else(derived)
     }
 
     /// Whether it counts the requests or the failed logins of each client.

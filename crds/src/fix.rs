@@ -169,6 +169,7 @@ impl From<Reason> for Fix {
             | R::CredentialsRefused
             | R::ShardLost
             | R::Unreachable
+            | R::TypesRefused
             | R::CrashLooping
             | R::JobFailed
             | R::RestoreFailed

@@ -33,6 +33,7 @@ pub enum Reason {
     OutOfMemory,
     ShardLost,
     Unreachable,
+    TypesRefused,
     CrashLooping,
     ProbeFailing,
     MigrationFailed,
@@ -64,7 +65,7 @@ pub enum Reason {
 }
 
 impl Reason {
-    pub const ALL: [Self; 49] = [
+    pub const ALL: [Self; 50] = [
         Self::NameTaken,
         Self::InvalidSpec,
         Self::RuleBroken,
@@ -86,6 +87,7 @@ impl Reason {
         Self::OutOfMemory,
         Self::ShardLost,
         Self::Unreachable,
+        Self::TypesRefused,
         Self::CrashLooping,
         Self::ProbeFailing,
         Self::MigrationFailed,
@@ -140,6 +142,7 @@ impl Reason {
             Self::OutOfMemory => "OutOfMemory",
             Self::ShardLost => "ShardLost",
             Self::Unreachable => "Unreachable",
+            Self::TypesRefused => "TypesRefused",
             Self::CrashLooping => "CrashLooping",
             Self::ProbeFailing => "ProbeFailing",
             Self::MigrationFailed => "MigrationFailed",
@@ -222,6 +225,7 @@ impl Reason {
             Self::Unreachable => {
                 "a data service that runs, the machine of one of its pods, or the target of a check does not answer"
             }
+            Self::TypesRefused => "the stored data of an API does not allow its declared types",
             Self::CrashLooping => "the container exits again and again",
             Self::ProbeFailing => "the container runs, but its probe fails",
             Self::MigrationFailed => {
@@ -314,6 +318,7 @@ impl Reason {
             Self::Unreachable => {
                 "read the log of the container, and check that a NetworkPolicy admits the operator"
             }
+            Self::TypesRefused => "change `types` or the named rows; the API tries again by itself",
             Self::CrashLooping => "read the log of the container",
             Self::ProbeFailing => "correct the program, `port` or `probes`, for example `startup`",
             Self::MigrationFailed => {

@@ -112,9 +112,17 @@ spec:
                                 type: array
                                 x-kubernetes-list-type: set
                               audience:
-                                description: Value that the claim `aud` must contain.
+                                description: Value that the claim `aud`, or the one of `audienceClaim`, must contain.
                                 maxLength: 300
                                 minLength: 1
+                                type: string
+                              audienceClaim:
+                                description: |-
+                                  Claim that contains `audience`. The access tokens of Amazon Cognito need `client_id`.
+                                  Default: `aud`.
+                                maxLength: 200
+                                minLength: 1
+                                pattern: ^[!-~]+$
                                 type: string
                               jwksUrl:
                                 description: "Address of the public keys. Default: the one that OIDC discovery finds below `url`."
@@ -1429,6 +1437,14 @@ spec:
                       x-kubernetes-validations:
                       - message: "`min` must be less than or equal to `max`"
                         rule: "!has(self.min) || self.min <= self.max"
+                    schema:
+                      description: |-
+                        Schema of the tables in that database. Set it when you rename an API, so that the API keeps
+                        its objects and users. Default: the name of the API, with underscores for dashes.
+                      maxLength: 60
+                      minLength: 1
+                      pattern: ^[a-z][a-z0-9_]*$
+                      type: string
                     serviceAccountName:
                       description: "ServiceAccount of the pods. They get its API token. Default: `default`, without a token."
                       maxLength: 253
@@ -1544,8 +1560,9 @@ spec:
                                         type: string
                                       field:
                                         description: |-
-                                          `id`, a field or a relation, also behind other relations, as in `customer.tenant`. It must not
-                                          be a `Decimal` or a `Timestamp`.
+                                          `id`, a field or a relation, also behind relations and inverses, as in `team.memberships.user`.
+                                          One object of an inverse must meet all conditions behind it. It must not be a `Decimal` or a
+                                          `Timestamp`.
                                         maxLength: 163
                                         minLength: 1
                                         pattern: ^[a-z][A-Za-z0-9]*([.][a-z][A-Za-z0-9]*){0,3}$
@@ -1912,6 +1929,14 @@ spec:
                             x-kubernetes-list-map-keys:
                             - name
                             x-kubernetes-list-type: map
+                          table:
+                            description: |-
+                              Table in the database. Set it when you rename a type, so that the type keeps its objects.
+                              Default: the name in lower case with underscores, for example `order_item`.
+                            maxLength: 60
+                            minLength: 1
+                            pattern: ^[a-z][a-z0-9_]*$
+                            type: string
                         required:
                         - name
                         type: object
@@ -10366,6 +10391,7 @@ spec:
                     - OutOfMemory
                     - ShardLost
                     - Unreachable
+                    - TypesRefused
                     - CrashLooping
                     - ProbeFailing
                     - MigrationFailed
@@ -10513,6 +10539,7 @@ spec:
                           - OutOfMemory
                           - ShardLost
                           - Unreachable
+                          - TypesRefused
                           - CrashLooping
                           - ProbeFailing
                           - MigrationFailed
@@ -10633,6 +10660,7 @@ spec:
                       - OutOfMemory
                       - ShardLost
                       - Unreachable
+                      - TypesRefused
                       - CrashLooping
                       - ProbeFailing
                       - MigrationFailed
@@ -11000,6 +11028,7 @@ spec:
                           - OutOfMemory
                           - ShardLost
                           - Unreachable
+                          - TypesRefused
                           - CrashLooping
                           - ProbeFailing
                           - MigrationFailed

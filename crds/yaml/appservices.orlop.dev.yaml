@@ -99,9 +99,17 @@ spec:
                               type: array
                               x-kubernetes-list-type: set
                             audience:
-                              description: Value that the claim `aud` must contain.
+                              description: Value that the claim `aud`, or the one of `audienceClaim`, must contain.
                               maxLength: 300
                               minLength: 1
+                              type: string
+                            audienceClaim:
+                              description: |-
+                                Claim that contains `audience`. The access tokens of Amazon Cognito need `client_id`.
+                                Default: `aud`.
+                              maxLength: 200
+                              minLength: 1
+                              pattern: ^[!-~]+$
                               type: string
                             jwksUrl:
                               description: "Address of the public keys. Default: the one that OIDC discovery finds below `url`."
@@ -438,6 +446,14 @@ spec:
                         - Refuse
                         type: string
                     type: object
+                  schema:
+                    description: |-
+                      Schema of the tables in that database. Set it when you rename an API, so that the API keeps
+                      its objects and users. Default: the name of the API, with underscores for dashes.
+                    maxLength: 60
+                    minLength: 1
+                    pattern: ^[a-z][a-z0-9_]*$
+                    type: string
                   types:
                     description: Types of the objects that the API stores and serves.
                     items:
@@ -501,8 +517,9 @@ spec:
                                       type: string
                                     field:
                                       description: |-
-                                        `id`, a field or a relation, also behind other relations, as in `customer.tenant`. It must not
-                                        be a `Decimal` or a `Timestamp`.
+                                        `id`, a field or a relation, also behind relations and inverses, as in `team.memberships.user`.
+                                        One object of an inverse must meet all conditions behind it. It must not be a `Decimal` or a
+                                        `Timestamp`.
                                       maxLength: 163
                                       minLength: 1
                                       pattern: ^[a-z][A-Za-z0-9]*([.][a-z][A-Za-z0-9]*){0,3}$
@@ -869,6 +886,14 @@ spec:
                           x-kubernetes-list-map-keys:
                           - name
                           x-kubernetes-list-type: map
+                        table:
+                          description: |-
+                            Table in the database. Set it when you rename a type, so that the type keeps its objects.
+                            Default: the name in lower case with underscores, for example `order_item`.
+                          maxLength: 60
+                          minLength: 1
+                          pattern: ^[a-z][a-z0-9_]*$
+                          type: string
                       required:
                       - name
                       type: object
@@ -3331,6 +3356,7 @@ spec:
                     - OutOfMemory
                     - ShardLost
                     - Unreachable
+                    - TypesRefused
                     - CrashLooping
                     - ProbeFailing
                     - MigrationFailed

@@ -150,6 +150,7 @@ spec:
                     - OutOfMemory
                     - ShardLost
                     - Unreachable
+                    - TypesRefused
                     - CrashLooping
                     - ProbeFailing
                     - MigrationFailed

@@ -779,6 +779,7 @@ spec:
                     - OutOfMemory
                     - ShardLost
                     - Unreachable
+                    - TypesRefused
                     - CrashLooping
                     - ProbeFailing
                     - MigrationFailed
@@ -1070,6 +1071,7 @@ spec:
                     - OutOfMemory
                     - ShardLost
                     - Unreachable
+                    - TypesRefused
                     - CrashLooping
                     - ProbeFailing
                     - MigrationFailed

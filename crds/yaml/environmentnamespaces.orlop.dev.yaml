@@ -403,6 +403,7 @@ spec:
                       - OutOfMemory
                       - ShardLost
                       - Unreachable
+                      - TypesRefused
                       - CrashLooping
                       - ProbeFailing
                       - MigrationFailed
@@ -513,6 +514,7 @@ spec:
                     - OutOfMemory
                     - ShardLost
                     - Unreachable
+                    - TypesRefused
                     - CrashLooping
                     - ProbeFailing
                     - MigrationFailed

@@ -452,6 +452,7 @@ spec:
                     - OutOfMemory
                     - ShardLost
                     - Unreachable
+                    - TypesRefused
                     - CrashLooping
                     - ProbeFailing
                     - MigrationFailed
@@ -662,6 +663,7 @@ spec:
                             - OutOfMemory
                             - ShardLost
                             - Unreachable
+                            - TypesRefused
                             - CrashLooping
                             - ProbeFailing
                             - MigrationFailed
@@ -753,6 +755,7 @@ spec:
                       - OutOfMemory
                       - ShardLost
                       - Unreachable
+                      - TypesRefused
                       - CrashLooping
                       - ProbeFailing
                       - MigrationFailed

@@ -301,6 +301,7 @@ spec:
                     - OutOfMemory
                     - ShardLost
                     - Unreachable
+                    - TypesRefused
                     - CrashLooping
                     - ProbeFailing
                     - MigrationFailed

@@ -2230,6 +2230,7 @@ spec:
                     - OutOfMemory
                     - ShardLost
                     - Unreachable
+                    - TypesRefused
                     - CrashLooping
                     - ProbeFailing
                     - MigrationFailed

@@ -236,7 +236,7 @@
     min by (namespace, application, component) (
       orlop_database_primary{job="orlop-database", ${watched}} + orlop_database_standby{job="orlop-database", ${watched}}
       or orlop_status_ready{${operator}, ${watched}, kind="DatabaseTier",
-        reason=~"CrashLooping|DataConflict|Degraded|ImagePullFailed|OutOfMemory|PodsForbidden|ProbeFailing|QuotaExceeded|Unschedulable|VolumePending"}
+        reason=~"CrashLooping|DataConflict|Degraded|ImagePullFailed|OutOfMemory|PodsForbidden|ProbeFailing|QuotaExceeded|TypesRefused|Unschedulable|VolumePending"}
     ) == 0
     and on (namespace, application, component) (
       orlop_database_primary{job="orlop-database", ${watched}} or orlop_mongodb_primary{${operator}, ${watched}}

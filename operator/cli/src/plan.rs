@@ -17,6 +17,7 @@ mod namespace;
 mod others;
 mod read;
 mod renames;
+mod tables;
 #[cfg(test)]
 mod tests;
 mod text;

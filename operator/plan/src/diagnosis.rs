@@ -14,6 +14,7 @@ use k8s_openapi::api::{
     apps::v1::Deployment,
     core::v1::{ContainerStateTerminated, ContainerStatus, Pod},
 };
+use orlop_contract::api;
 use orlop_crds::{Fix, Reason, RootCause};
 
 pub(crate) use self::lost_machine::on_lost_machine;
@@ -186,6 +187,7 @@ fn diagnose_pod(
     let main = status.container_statuses.iter().flatten();
     let main = main.filter(|status| !status.ready).filter_map(|status| {
         diagnose_waiting(status)
+            .or_else(|| refused_types(status, now))
             .or_else(|| probe_failure(deployment, pod, status, observed, now))
             .or_else(|| crash_loop(status, now))
     });
@@ -292,6 +294,16 @@ fn is_out_of_memory(ended: &ContainerStateTerminated) -> bool {
 fn last_output(ended: &ContainerStateTerminated) -> String {
     let line = ended.message.as_deref().and_then(last_line);
     line.map(|line| format!(": {line}")).unwrap_or_default()
+}
+
+/// An API that has ended because its types do not fit the tables. One exit is enough, because each start has the same
+/// result.
+fn refused_types(status: &ContainerStatus, now: Timestamp) -> Option<Cause> {
+    let message = last_termination(status)?.message.as_deref()?;
+    let refusal: api::Refusal = serde_json::from_str(message).ok()?;
+    let changes = refusal.refused_changes.iter().map(|change| quoted(change));
+    let message = changes.collect::<Vec<_>>().join("; ");
+    (!has_run_for(status, RECOVERED_AFTER, now)).then(|| Cause::new(Reason::TypesRefused, message))
 }
 
 fn crash_loop(status: &ContainerStatus, now: Timestamp) -> Option<Cause> {

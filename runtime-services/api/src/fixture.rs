@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use crate::{
     access::{Caller, Policy},
     request::{Bounds, Rejection, list::List},
+    sql::schema::Schema,
 };
 
 pub(crate) fn model() -> Model {
@@ -24,7 +25,7 @@ pub(crate) fn config() -> ApiConfig {
 
 pub(crate) fn policy_of(settings: Value) -> Policy {
     let config = config_of(settings);
-    Policy::new(&config, config.validate().unwrap())
+    Policy::new(&config, config.validate().unwrap(), Schema::default())
 }
 
 fn config_of(mut settings: Value) -> ApiConfig {

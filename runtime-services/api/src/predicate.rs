@@ -135,8 +135,13 @@ impl Predicate {
                 Some(_) => Self::FALSE,
                 None => self.clone(),
             },
+            // Only a new row gets an id, and nothing refers to it yet.
+            Self::Related(..) => match value(System::Id.column()) {
+                Some(_) => Self::FALSE,
+                None => self.clone(),
+            },
             // Rules do not contain these. Should one ever do, it must not allow a write unchecked.
-            Self::Not(_) | Self::Is(..) | Self::Related(..) | Self::Exist(..) => Self::FALSE,
+            Self::Not(_) | Self::Is(..) | Self::Exist(..) => Self::FALSE,
         }
     }
 

@@ -309,13 +309,7 @@ impl From<StoreError> for Problem {
                 "key-reused",
                 "This Idempotency-Key was used with another body.",
             ),
-            StoreError::TextTooLong { index } => Self::new(
-                StatusCode::CONFLICT,
-                "conflict",
-                format!(
-                    "A text is too long for index {index}, which no type declares. Drop the index."
-                ),
-            ),
+            StoreError::Undeclared { .. } => Self::new(StatusCode::CONFLICT, "conflict", sentence(&error.to_string())),
             StoreError::Unavailable(cause) | StoreError::Disconnected(cause) => Self {
                 cause: Some(cause),
                 ..Self::unavailable("The database is not available.")

@@ -1,10 +1,16 @@
 //! Start and stop of the service.
 
-use std::{fmt, net::SocketAddr, sync::Arc, time::Duration};
+use std::{
+    fmt, fs,
+    io::{self, Write as _},
+    net::SocketAddr,
+    sync::Arc,
+    time::Duration,
+};
 
 use anyhow::Context as _;
 use deadpool_postgres::Pool;
-use orlop_contract::{api, types::Model};
+use orlop_contract::api;
 use orlop_telemetry::{Health, Server, build, process};
 use prometheus_client::registry::Registry;
 use tokio::{net::TcpListener, time::timeout};
@@ -21,12 +27,13 @@ use crate::{
     http::{self, Api, Components},
     limits::Limiter,
     metrics::Metrics,
-    store::{Servers, Store, idempotency, migrate, pool},
+    sql::schema::Schema,
+    store::{MigrateError, Servers, Store, Tables, Watch, idempotency, pool},
     writes::Writes,
 };
 
 /// Database connections for background work, so that requests cannot use them up: the cache monitor
-/// and the deletion of idempotency keys. The relay has a session of its own.
+/// and the deletion of idempotency keys. The relay and the watch of the tables have sessions of their own.
 const BACKGROUND_CONNECTIONS: usize = 2;
 
 /// Service that listens, but does not serve requests yet.
@@ -35,7 +42,6 @@ pub struct Service {
     health: Health,
     telemetry: Server,
     config: Config,
-    model: Arc<Model>,
     servers: Arc<Servers>,
     background: Pool,
     cache: Cache,
@@ -74,10 +80,10 @@ impl Requests {
         })
     }
 
-    /// The tables must exist.
-    async fn start(self, config: &Config, writes: Writes) -> anyhow::Result<Api> {
+    /// The tables must exist. `record` says what all revisions have declared for them.
+    async fn start(self, config: &Config, record: Schema, writes: Writes) -> anyhow::Result<Api> {
         let settings = &config.settings;
-        let policy = Arc::new(Policy::new(settings, config.model.clone()));
+        let policy = Arc::new(Policy::new(settings, config.model.clone(), record));
         let administrator = self.administrator.as_ref();
         let auth = Auth::start(
             settings,
@@ -139,7 +145,6 @@ impl Service {
             listener,
             health,
             telemetry,
-            model: Arc::new(config.model.clone()),
             config,
             servers,
             background,
@@ -170,18 +175,29 @@ impl Service {
     /// time to complete.
     ///
     /// # Errors
-    /// If the tables cannot be changed as declared, or the port no longer accepts connections.
+    /// If the tables cannot be changed as declared, also later, or the port no longer accepts connections.
     pub async fn run(self, stop: CancellationToken) -> anyhow::Result<()> {
+        let result = Box::pin(self.migrate_and_serve(stop.child_token())).await;
+        if let Some(MigrateError::Refused(changes)) =
+            result.as_ref().err().and_then(anyhow::Error::downcast_ref)
+        {
+            report_refusal(changes);
+        }
+        result
+    }
+
+    async fn migrate_and_serve(self, stop: CancellationToken) -> anyhow::Result<()> {
         // Health checks are answered and events are published until the last request has completed.
         let ended = CancellationToken::new();
         let telemetry = tokio::spawn(self.telemetry.run(ended.clone()));
         let settings = self.config.settings.clone();
 
-        let migration = migrate::migrate(&self.background, &settings, &self.model);
-        match stop.run_until_cancelled(migration).await {
+        let tables = Tables::new(self.background.clone(), &settings, &self.config.model)?;
+        let mut watch = Watch::default();
+        let record = match stop.run_until_cancelled(tables.prepare(&mut watch)).await {
             Some(result) => result?,
             None => return Ok(()),
-        }
+        };
         let relays = self.relays.iter().map(Relay::waker).collect();
         let purges = self.purger.as_ref().map(Purger::queue);
         let background = TaskTracker::new();
@@ -202,7 +218,7 @@ impl Service {
         let writes = TaskTracker::new();
         let store = Store::new(
             &self.config,
-            Arc::clone(&self.model),
+            &tables,
             self.servers,
             self.cache,
             relays,
@@ -211,13 +227,20 @@ impl Service {
         let (store, tasks) = (Arc::new(store), writes.clone());
         let api = Arc::new(
             self.requests
-                .start(&self.config, Writes { store, tasks })
+                .start(&self.config, record, Writes { store, tasks })
                 .await?,
         );
         let (maintained, token) = (Arc::clone(&api), ended.clone());
         background.spawn(async move { token.run_until_cancelled(maintained.maintain()).await });
         self.health.set_ready();
         tracing::info!("serving");
+        let refusal = background.spawn(maintain(
+            tables,
+            watch,
+            self.health.clone(),
+            stop.clone(),
+            ended.clone(),
+        ));
         let drain = Duration::from_secs(u64::from(settings.limits.drain_seconds));
         serve(self.listener, api, self.health, stop, drain).await?;
 
@@ -230,7 +253,52 @@ impl Service {
         if timeout(drain, background.wait()).await.is_err() {
             tracing::warn!("the background work did not end in time");
         }
-        Ok(telemetry.await??)
+        telemetry.await??;
+        refusal.await?.map_or(Ok(()), |refusal| Err(refusal.into()))
+    }
+}
+
+/// Keeps the tables and the readiness current until the last request has `ended`, because the revision
+/// counts as running only so long. A refusal stops the service, and is returned.
+async fn maintain(
+    tables: Tables,
+    watch: Watch,
+    health: Health,
+    stop: CancellationToken,
+    ended: CancellationToken,
+) -> Option<MigrateError> {
+    let report = |can_answer: bool| {
+        if can_answer && !stop.is_cancelled() {
+            health.set_ready();
+        } else {
+            health.set_unready();
+        }
+    };
+    let refusal = ended
+        .run_until_cancelled(tables.maintain(watch, report))
+        .await;
+    stop.cancel();
+    refusal
+}
+
+/// Leaves the causes where Kubernetes copies them into the status of the pod, for the operator.
+fn report_refusal(changes: &[String]) {
+    // Kubernetes keeps 4,096 bytes, and a cause has less than 400.
+    const CAUSES_MAX: usize = 8;
+    let refused_changes = changes.iter().take(CAUSES_MAX).cloned().collect();
+    let write = || -> io::Result<()> {
+        let json = serde_json::to_vec(&api::Refusal { refused_changes })?;
+        let mut options = fs::OpenOptions::new();
+        options
+            .write(true)
+            .open("/dev/termination-log")?
+            .write_all(&json)
+    };
+    // The file does not exist outside of a pod.
+    if let Err(error) = write()
+        && error.kind() != io::ErrorKind::NotFound
+    {
+        tracing::warn!(%error, "failed to write the termination message");
     }
 }
 

@@ -1,6 +1,7 @@
 //! Tests that run side by side. Each of them touches only its own namespace.
 
 mod admission;
+mod api_changes;
 mod application_jobs;
 mod applications;
 mod at_rest;

@@ -18,7 +18,7 @@ use super::{
     forecast::{self, Forecasts, Progress},
     namespace::{self, BACKUP_SERVER, EDGE, JOB, Namespace, label},
     read::UNREAD,
-    renames,
+    renames, tables,
 };
 use crate::manifest::LAST_APPLIED;
 
@@ -302,6 +302,7 @@ impl Comparison<'_> {
         [
             database::notes(before, after, nodes, self.observed),
             of_broker,
+            tables::notes(before, after),
         ]
         .concat()
     }
@@ -446,6 +447,7 @@ impl Comparison<'_> {
         let forecast = &self.forecasts.with.namespace;
         warnings.extend(broker::new_group(object, self.observed, forecast));
         warnings.extend(renames::warnings(self.before.object(), object));
+        warnings.extend(tables::warnings(self.before.object(), Some(object)));
         warnings.extend(cache::less_memory(self.before.object(), object));
         let cause = object.status().and_then(CommonStatus::cause);
         let cause = cause.filter(|cause| CERTAIN.contains(&cause.reason));

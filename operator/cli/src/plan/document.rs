@@ -22,7 +22,7 @@ const UNKNOWN: [&str; 4] = [
     "Whether pods start, and whether migrations, checks and jobs succeed. The plan assumes that they do, that each gate is passed, and that quotas and admission allow every write.",
     "Changes of ConfigMaps and Secrets that are neither in the cluster nor in these manifests. Each can release the components that read it.",
     "The replicas that an autoscaler or the length of a queue will ask for.",
-    "What happens inside data services: commands for brokers and caches, and changes of tables and rows by migrations and APIs.",
+    "What happens inside data services: commands for brokers and caches, changes of tables by migrations, and whether the rows of an API allow its new types.",
 ];
 const UNKNOWN_SETTINGS: &str = "The default images and the cluster domain of the operator, because its Deployment cannot be read. The plan assumes the defaults of the chart.";
 

@@ -1,5 +1,6 @@
 //! Each kind of change, planned over a namespace that an earlier forecast has filled.
 
+mod api;
 mod broker;
 mod database;
 mod environment;

@@ -94,6 +94,18 @@ fn each_failure_of_a_pod_has_its_reason() {
 }
 
 #[test]
+fn an_api_that_refuses_its_types_is_reported_at_its_first_exit_with_all_causes() {
+    let causes = ["a".repeat(200), "b".repeat(200)];
+    let message = json!({"refusedChanges": causes}).to_string();
+    let ended = json!({"terminated": {"exitCode": 1, "message": message}});
+    let pod = pod(&container(&ended, &json!({}), 0));
+    assert_eq!(
+        diagnose(None, &[&pod], &Observed::default(), now()),
+        Some(Cause::new(Reason::TypesRefused, causes.join("; ")))
+    );
+}
+
+#[test]
 fn a_failed_probe_is_the_cause_if_the_container_runs() {
     let message = "Readiness probe failed: Get \"http://192.0.2.7:3000/ready\": refused";
     let observed = Observed {

@@ -168,8 +168,10 @@ spec:
     database: shop-db
     cache: shop-cache
     basePath: /api
+    schema: sales
     types:
     - name: Order
+      table: purchase
       fields:
       - {name: title, type: Text, maxLength: 40, default: a, optional: true, column: label, readRoles: [staff], writeRoles: [staff], setFrom: {claim: sub}}
       - {name: length, type: Int, min: "1", max: "100"}
@@ -202,6 +204,7 @@ spec:
         audience: shop
         jwksUrl: "https://login.example.com/keys/a@b?appid=1"
         algorithms: [ES256]
+        audienceClaim: client_id
         rolesClaim: groups
         subjectPrefix: "company:"
     limits:

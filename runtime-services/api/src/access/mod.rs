@@ -6,6 +6,8 @@
 mod caller;
 pub(crate) mod write;
 
+use std::collections::BTreeMap;
+
 use orlop_contract::{
     api::ApiConfig,
     types::{Action, Column, EntityId, Kind, Model, ModelCondition, Operand},
@@ -17,6 +19,7 @@ use crate::{
     predicate::{Condition, Link, Predicate},
     request::Rejection,
     selection::Selection,
+    sql::schema::Schema,
     value::Value,
 };
 pub(crate) use caller::{Caller, Identity};
@@ -59,16 +62,19 @@ pub(crate) struct Policy {
     pub(crate) users: Option<EntityId>,
     /// Their fields that tokens contain, beside the role.
     pub(crate) user_claims: Vec<String>,
+    /// What all revisions had declared when this process started.
+    record: Schema,
 }
 
 impl Policy {
-    pub(crate) fn new(settings: &ApiConfig, model: Model) -> Self {
+    pub(crate) fn new(settings: &ApiConfig, model: Model, record: Schema) -> Self {
         let auth = settings.auth.as_ref();
         Self {
             has_auth: auth.is_some(),
             users: auth.and_then(|auth| auth.users_in(&model)),
             user_claims: auth.map(|auth| auth.claims.clone()).unwrap_or_default(),
             model,
+            record,
         }
     }
 
@@ -120,7 +126,8 @@ impl Access<'_> {
         self.policy.has_auth && self.caller.identity().is_none()
     }
 
-    /// Finds a member that the caller selects, or filters or sorts by.
+    /// Finds a member that the caller selects, or filters or sorts by. An `Enum` also has the values
+    /// of other revisions, so that a filter finds the rows that still have them.
     ///
     /// # Errors
     /// If the caller cannot read it.
@@ -129,7 +136,23 @@ impl Access<'_> {
         if let Some(column) = declared.column(name) {
             self.check_read(entity, column)?;
         }
-        Ok(member::named(declared, name))
+        let mut member = member::named(declared, name);
+        if let Some(Member {
+            kind: Kind::Enum { values },
+            column,
+            ..
+        }) = &mut member
+            && let Some(recorded) = self.policy.record.column(&declared.table, column)
+        {
+            let others: Vec<_> = recorded
+                .values
+                .iter()
+                .filter(|value| !values.contains(value))
+                .cloned()
+                .collect();
+            values.extend(others);
+        }
+        Ok(member)
     }
 
     /// Finds a relation or an inverse, and the rows that the caller can read through it.
@@ -150,16 +173,11 @@ impl Access<'_> {
             let rows = self.rows(link.to)?;
             return Ok(Some((link, rows)));
         }
-        let mut inverses = self.model.inverses(from);
-        let Some((to, column, _)) = inverses.find(|(_, _, inverse)| *inverse == name) else {
+        let Some((to, column)) = self.model.inverse(from, name) else {
             return Ok(None);
         };
         self.check_read(to, column)?;
-        let link = Link {
-            to,
-            column: column.column.clone(),
-            many: true,
-        };
+        let link = inverse_link(to, column);
         // A part has the rules of its parent, which the caller has already reached.
         let rows = if self.model.entity(to).parent.as_ref() == Some(&column.name) {
             Rows::unchecked(to, Predicate::TRUE)
@@ -201,8 +219,8 @@ impl Access<'_> {
             .peekable();
         rules.peek()?;
         Some(Predicate::any(rules.map(|rule| {
-            let conditions = rule.conditions.iter();
-            Predicate::all(conditions.map(|it| self.condition(entity, &it.relations, it)))
+            let conditions: Vec<_> = rule.conditions.iter().collect();
+            self.conditions(entity, &conditions, 0)
         })))
     }
 
@@ -226,16 +244,48 @@ impl Access<'_> {
         Predicate::all(declared.columns.iter().filter(is_forced).map(has_own_value))
     }
 
-    /// `relations` lead from `entity` to the type with the field. Validation has checked the names.
-    fn condition(self, entity: EntityId, relations: &[String], of: &ModelCondition) -> Predicate {
-        let declared = self.model.entity(entity);
-        if let [first, rest @ ..] = relations {
-            let link = declared.column(first).and_then(link);
-            return link.map_or(Predicate::FALSE, |link| {
-                let other = self.condition(link.to, rest, of);
-                Predicate::related(link, other)
-            });
+    /// The conditions of a rule whose first `depth` relations have led to `entity`.
+    ///
+    /// Conditions behind the same inverse apply to the same object. So `memberships.user` and
+    /// `memberships.role` ask for one membership with that user and that role, and not for any two.
+    fn conditions(
+        self,
+        entity: EntityId,
+        conditions: &[&ModelCondition],
+        depth: usize,
+    ) -> Predicate {
+        let mut operands = Vec::new();
+        let mut behind: BTreeMap<&str, Vec<&ModelCondition>> = BTreeMap::new();
+        for condition in conditions {
+            match condition.relations.get(depth) {
+                Some(relation) => behind.entry(relation).or_default().push(condition),
+                None => operands.push(self.comparison(entity, condition)),
+            }
         }
+        for (relation, conditions) in behind {
+            let inverse = || {
+                self.model
+                    .inverse(entity, relation)
+                    .map(|(to, column)| inverse_link(to, column))
+            };
+            // Validation has checked the names.
+            let link = self
+                .model
+                .entity(entity)
+                .column(relation)
+                .and_then(link)
+                .or_else(inverse);
+            operands.push(link.map_or(Predicate::FALSE, |link| {
+                let other = self.conditions(link.to, &conditions, depth + 1);
+                Predicate::related(link, other)
+            }));
+        }
+        Predicate::all(operands)
+    }
+
+    /// A condition on a field of `entity` itself.
+    fn comparison(self, entity: EntityId, of: &ModelCondition) -> Predicate {
+        let declared = self.model.entity(entity);
         let Some(member) = member::named(declared, &of.field) else {
             return Predicate::FALSE;
         };
@@ -283,6 +333,15 @@ fn link(column: &Column) -> Option<Link> {
         column: column.column.clone(),
         many: false,
     })
+}
+
+/// The way to the objects of `to` that have a reference in `column`.
+fn inverse_link(to: EntityId, column: &Column) -> Link {
+    Link {
+        to,
+        column: column.column.clone(),
+        many: true,
+    }
 }
 
 /// `None` if no field of this kind can have the value. Issuers send numbers with and without quotes.

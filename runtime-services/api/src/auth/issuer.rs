@@ -53,6 +53,7 @@ impl Issuer {
             expected: Expected {
                 issuer: declared.url.clone(),
                 audience: declared.audience.clone(),
+                audience_claim: declared.audience_claim.clone(),
                 algorithms,
                 leeway_secs: LEEWAY_SECS,
                 roles_claim: declared

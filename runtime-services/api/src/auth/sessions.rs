@@ -52,6 +52,7 @@ impl Sessions {
             expected: Expected {
                 issuer: format!("urn:orlop:api:{name}"),
                 audience: name.to_owned(),
+                audience_claim: None,
                 algorithms: vec![Algorithm::ES256],
                 leeway_secs: 0,
                 roles_claim: "roles".to_owned(),

@@ -18,6 +18,8 @@ pub(super) type Refusal = &'static str;
 pub(super) struct Expected {
     pub(super) issuer: String,
     pub(super) audience: String,
+    /// The claim with the audience, unless it is `aud`.
+    pub(super) audience_claim: Option<String>,
     pub(super) algorithms: Vec<Algorithm>,
     /// Allowed difference of the clocks.
     pub(super) leeway_secs: u64,
@@ -67,9 +69,13 @@ impl Expected {
         validation.set_issuer(&[&self.issuer]);
         validation.set_audience(&[&self.audience]);
         validation.set_required_spec_claims(&["exp", "iss", "aud", "sub"]);
+        if self.audience_claim.is_some() {
+            validation.validate_aud = false;
+            validation.required_spec_claims.remove("aud");
+        }
         for key in keys.iter().filter(|key| key.fits(header)) {
             let error = match jsonwebtoken::decode(token, &key.key, &validation) {
-                Ok(decoded) => return Ok(decoded.claims),
+                Ok(decoded) => return self.check_audience_claim(decoded.claims),
                 Err(error) => error,
             };
             return Err(match error.kind() {
@@ -81,6 +87,19 @@ impl Expected {
             });
         }
         Err("is not signed with a key of its issuer")
+    }
+
+    fn check_audience_claim(&self, claims: Claims) -> Result<Claims, Refusal> {
+        let Some(name) = &self.audience_claim else {
+            return Ok(claims);
+        };
+        let audiences = match find(&claims, name) {
+            Some(Json::Array(audiences)) => audiences.as_slice(),
+            Some(audience) => std::slice::from_ref(audience),
+            None => &[],
+        };
+        let is_meant = audiences.iter().any(|audience| *audience == self.audience);
+        is_meant.then_some(claims).ok_or("is for another audience")
     }
 
     /// Keeps only the `needed` claims, so that many identities fit into memory.
@@ -171,6 +190,7 @@ mod tests {
             let expected = Expected {
                 issuer: String::new(),
                 audience: String::new(),
+                audience_claim: None,
                 algorithms: Vec::new(),
                 leeway_secs: 0,
                 roles_claim: claim.to_owned(),

@@ -40,7 +40,12 @@ const OTHER_LAYOUT: Duration = Duration::from_secs(10);
 /// Lock that writes share and that is exclusive while the cache is enabled. It contains the schema,
 /// because several APIs can use one database.
 const LOCK_KEY: &str = "hashtextextended(current_schema() || '.orlop_cache_trust', 0)";
-const READ: &str = "select epoch, trusted, layout,
+/// A restore brings back an old status, while the cache has newer rows. Such a status gets a layout
+/// that no process has, so its epoch is not read and soon ends. A restore of files starts the server
+/// after the status has changed. A loaded dump gives the table another OID, which is part of the
+/// stored layout.
+const READ: &str = "select epoch, trusted,
+    case when changed >= pg_postmaster_start_time() then layout # tableoid::bigint else 0 end as layout,
     clock_timestamp() - changed >= hold_seconds * interval '1 second' as may_enable
     from orlop_cache_trust";
 /// If the cache was enabled for less than ten seconds, it stays disabled for twice as long as the
@@ -51,8 +56,8 @@ const DISABLE: &str = "update orlop_cache_trust set trusted = false,
         then least(hold_seconds * 2 + 1, 30) else 1 end,
     changed = clock_timestamp()
     where trusted and epoch = $1";
-const ENABLE: &str = "update orlop_cache_trust set trusted = true, epoch = $2, layout = $3,
-    changed = clock_timestamp()
+const ENABLE: &str = "update orlop_cache_trust set trusted = true, epoch = $2,
+    layout = $3 # tableoid::bigint, changed = clock_timestamp()
     where not trusted and epoch = $1";
 
 /// Takes the shared lock until the end of the transaction, then reads the status. These are two

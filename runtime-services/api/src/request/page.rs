@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use orlop_contract::{
     api::{LIMIT_MAX, SORT_MAX},
-    types::System,
+    types::{Kind, System},
 };
 
 use crate::{
@@ -82,10 +82,24 @@ impl Page {
         if sort != self.sort_text() || texts.len() != self.sort.len() {
             return None;
         }
-        let values = self.sort.iter().zip(texts).map(|(key, text)| match text {
-            Some(text) => Value::from_text(&key.member.kind, &text).ok(),
-            None => key.member.nullable.then_some(Value::Null),
-        });
+        // A stored row can have what only another revision allows: a null, or another value of an Enum.
+        let values =
+            self.sort
+                .iter()
+                .zip(texts)
+                .map(|(key, text)| match (text, &key.member.kind) {
+                    (Some(text), Kind::Enum { .. }) => Value::from_text(
+                        &Kind::Text {
+                            max_length: text.len(),
+                        },
+                        &text,
+                    )
+                    .ok(),
+                    (Some(text), kind) => Value::from_text(kind, &text).ok(),
+                    (None, _) => System::by_name(&key.member.name)
+                        .is_none()
+                        .then_some(Value::Null),
+                });
         values.collect()
     }
 

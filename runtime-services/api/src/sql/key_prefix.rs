@@ -20,18 +20,26 @@ const PREFIX_BYTES: usize = 2_200;
 
 /// Number of characters that an index holds of each text, or `None` if it holds whole values.
 pub(super) fn of_index(entity: &Entity, index: &ModelIndex) -> Option<usize> {
-    let bytes: usize = index
-        .columns
-        .iter()
-        .map(|name| VALUE_HEADER_BYTES + value_bytes_max(column(entity, name)))
-        .sum();
-    let fits = ENTRY_HEADER_BYTES + bytes <= ENTRY_BYTES_MAX;
+    let fits = entry_bytes_max(entity, index) <= ENTRY_BYTES_MAX;
     let texts = texts(entity, index).count();
     if fits {
         None
     } else {
         (PREFIX_BYTES / CHARACTER_BYTES_MAX).checked_div(texts)
     }
+}
+
+/// Whether the largest entry of an index can also hold the id. One with prefixes always can.
+pub(super) fn has_room_for_id(entity: &Entity, index: &ModelIndex) -> bool {
+    let id = VALUE_HEADER_BYTES + value_bytes_max(None);
+    of_index(entity, index).is_some() || entry_bytes_max(entity, index) + id <= ENTRY_BYTES_MAX
+}
+
+/// Size of the largest entry with whole values.
+fn entry_bytes_max(entity: &Entity, index: &ModelIndex) -> usize {
+    let columns = index.columns.iter();
+    let values = columns.map(|name| VALUE_HEADER_BYTES + value_bytes_max(column(entity, name)));
+    ENTRY_HEADER_BYTES + values.sum::<usize>()
 }
 
 /// Number of characters by which lists sort and filter a column first, so that its index is used.

@@ -3,6 +3,7 @@
 //! Identifiers come only from the model, whose names consist of letters, digits and underscores.
 //! Values of clients are always parameters.
 
+pub(crate) mod catalogue;
 mod json;
 pub(crate) mod key_prefix;
 pub(crate) mod migration;
@@ -36,6 +37,8 @@ struct Builder<'a> {
     model: &'a Model,
     parameters: Vec<(Value, Type)>,
     aliases: usize,
+    /// Whether a condition locks the rows that it finds through an inverse.
+    locks_inverses: bool,
 }
 
 impl<'a> Builder<'a> {
@@ -44,6 +47,7 @@ impl<'a> Builder<'a> {
             model,
             parameters: Vec::new(),
             aliases: 0,
+            locks_inverses: false,
         }
     }
 

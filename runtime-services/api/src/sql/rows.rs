@@ -1,6 +1,6 @@
 //! The rows of a type: one function produces them for every kind of read.
 
-use orlop_contract::types::EntityId;
+use orlop_contract::types::{Entity, EntityId, Kind, System};
 
 use super::Builder;
 use crate::{
@@ -28,15 +28,32 @@ impl Builder<'_> {
         let Some(page) = page else {
             return self.from(rows.entity(), alias, &conditions);
         };
-        if let Some(after) = &page.after {
-            conditions.push(self.after(alias, &page.sort, after));
-        }
         // A number, not a parameter: the plan of a prepared statement depends on it.
-        let (from, limit) = (
-            self.from(rows.entity(), alias, &conditions),
-            page.limit + u32::from(page.looks_ahead),
-        );
-        format!("{from} order by {} limit {limit}", order(alias, &page.sort))
+        let limit = page.limit + u32::from(page.looks_ahead);
+        let end = format!("order by {} limit {limit}", order(alias, &page.sort));
+        let Some(after) = &page.after else {
+            return format!("{} {end}", self.from(rows.entity(), alias, &conditions));
+        };
+        let mut ranges = self.ranges_after(alias, &page.sort, after);
+        // PostgreSQL cannot begin to read an index at an `or`. So each range gets a query of its own, unless
+        // each would read the whole table.
+        if ranges.len() > 1 && !is_indexed(self.model.entity(rows.entity()), &page.sort[0].member) {
+            ranges = vec![format!("({})", ranges.join(" or "))];
+        }
+        let queries = ranges.into_iter().map(|range| {
+            let conditions = [conditions.as_slice(), &[range]].concat();
+            format!("{} {end}", self.from(rows.entity(), alias, &conditions))
+        });
+        match queries.collect::<Vec<_>>().as_slice() {
+            [only] => only.clone(),
+            several => {
+                let selects: Vec<_> = several
+                    .iter()
+                    .map(|query| format!("(select {alias}.* {query})"))
+                    .collect();
+                format!("from ({}) {alias} {end}", selects.join(" union all "))
+            }
+        }
     }
 
     fn from(&self, entity: EntityId, alias: &str, conditions: &[String]) -> String {
@@ -73,8 +90,13 @@ impl Builder<'_> {
                 let other = self.alias();
                 let mut conditions = vec![join(alias, link, &other)];
                 conditions.extend(self.operands(&other, predicate));
+                let lock = if link.many && self.locks_inverses {
+                    " for share"
+                } else {
+                    ""
+                };
                 format!(
-                    "exists (select {})",
+                    "exists (select {}{lock})",
                     self.from(link.to, &other, &conditions)
                 )
             }
@@ -142,49 +164,75 @@ impl Builder<'_> {
         with_prefix(member, self.parameter(&member.kind, value.clone()))
     }
 
-    /// Rows after a given one: the first key is greater, or it is equal and the second key is
-    /// greater, and so on.
-    fn after(&mut self, alias: &str, sort: &[SortKey], after: &[Value]) -> String {
-        let is_uniform =
-            |key: &SortKey| !key.member.nullable && key.descending == sort[0].descending;
-        if sort.iter().all(is_uniform) {
-            return self.after_row(alias, sort, after);
-        }
-        let mut cases = vec!["false".to_owned()];
-        // Nulls are last, so no other value follows them.
-        for last in (0..sort.len()).filter(|last| after[*last] != Value::Null) {
-            let mut conditions = Vec::with_capacity(last + 1);
-            for (key, value) in sort.iter().zip(after).take(last) {
-                conditions.push(match value {
-                    Value::Null => is_null(alias, &key.member),
-                    value => self.equal(alias, &key.member, std::slice::from_ref(value)),
-                });
+    /// The rows after a given one, as conditions that exclude each other. Each is one range of an index.
+    ///
+    /// A row follows if its first key is greater, or that is equal and the second one is greater, and so
+    /// on. One comparison of rows says this for neighbouring keys of one direction, but is never true at
+    /// a null. So nulls have ranges of their own. Even a required field can have them, from a revision
+    /// that did not require it.
+    fn ranges_after(&mut self, alias: &str, sort: &[SortKey], after: &[Value]) -> Vec<String> {
+        let keys: Vec<_> = sort
+            .iter()
+            .zip(after)
+            .map(|(key, value)| {
+                (
+                    key,
+                    (*value != Value::Null).then(|| self.index_values(&key.member, value)),
+                )
+            })
+            .collect();
+        let (mut ranges, mut equal) = (Vec::new(), Vec::new());
+        let mut add =
+            |equal: &[String], last: String| ranges.push([equal, &[last]].concat().join(" and "));
+        let runs = keys.chunk_by(|(one, value), (next, next_value)| {
+            one.descending == next.descending && value.is_some() && next_value.is_some()
+        });
+        for run in runs {
+            let values: Vec<_> = run
+                .iter()
+                .filter_map(|(_, values)| values.clone())
+                .flatten()
+                .collect();
+            if !values.is_empty() {
+                let columns: Vec<_> = run
+                    .iter()
+                    .flat_map(|(key, _)| index_keys(alias, &key.member))
+                    .collect();
+                add(
+                    &equal,
+                    row_comparison(
+                        &columns,
+                        if run[0].0.descending { "<" } else { ">" },
+                        &values,
+                    ),
+                );
             }
-            conditions.push(self.greater(alias, &sort[last], &after[last]));
-            cases.push(format!("({})", conditions.join(" and ")));
+            for (key, values) in run {
+                let (member, has_nulls_last) =
+                    (&key.member, !key.descending || key.member.nullable);
+                let null = is_null(alias, member);
+                let Some(values) = values else {
+                    if !has_nulls_last {
+                        add(&equal, format!("not {null}"));
+                    }
+                    equal.push(null);
+                    continue;
+                };
+                if has_nulls_last && System::by_name(&member.name).is_none() {
+                    add(&equal, null);
+                }
+                let columns = index_keys(alias, member).into_iter().zip(values);
+                equal.extend(columns.map(|(column, value)| format!("{column} = {value}")));
+            }
         }
-        format!("({})", cases.join(" or "))
+        ranges
     }
+}
 
-    /// The same condition as one comparison of rows, for which PostgreSQL can use an index.
-    fn after_row(&mut self, alias: &str, sort: &[SortKey], after: &[Value]) -> String {
-        let (mut keys, mut values) = (Vec::new(), Vec::new());
-        for (key, value) in sort.iter().zip(after) {
-            keys.extend(index_keys(alias, &key.member));
-            values.extend(self.index_values(&key.member, value));
-        }
-        row_comparison(&keys, if sort[0].descending { "<" } else { ">" }, &values)
-    }
-
-    /// The key comes after the value in the order of the list.
-    fn greater(&mut self, alias: &str, key: &SortKey, value: &Value) -> String {
-        let operator = if key.descending { "<" } else { ">" };
-        let comparison = self.comparison(alias, &key.member, operator, value);
-        if key.member.nullable {
-            return format!("({comparison} or {})", is_null(alias, &key.member));
-        }
-        comparison
-    }
+fn is_indexed(entity: &Entity, member: &Member) -> bool {
+    let mut indexes = entity.indexes.iter();
+    matches!(member.kind, Kind::Reference { .. })
+        || indexes.any(|index| index.columns.contains(&member.column))
 }
 
 pub(super) fn order(alias: &str, sort: &[SortKey]) -> String {
@@ -192,7 +240,7 @@ pub(super) fn order(alias: &str, sort: &[SortKey]) -> String {
         let direction = match (key.descending, key.member.nullable) {
             (false, _) => "",
             (true, false) => " desc",
-            // Nulls are last in both directions.
+            // Nulls of an optional field are last in both directions.
             (true, true) => " desc nulls last",
         };
         let columns = index_keys(alias, &key.member).into_iter();
@@ -210,7 +258,7 @@ fn join(from: &str, link: &Link, alias: &str) -> String {
 }
 
 fn is_null(alias: &str, member: &Member) -> String {
-    format!("{alias}.\"{}\" is null", member.column)
+    format!("{} is null", index_keys(alias, member)[0])
 }
 
 /// Expressions by which a member is ordered and compared, so that its index can be used.

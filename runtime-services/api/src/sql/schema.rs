@@ -1,8 +1,10 @@
 //! Tables, columns and indexes of the declared types.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use orlop_contract::types::{Column, Entity, IndexKind, Kind, Literal, Model, ModelIndex};
+use orlop_contract::types::{
+    Column, ColumnType, Entity, IndexKind, Kind, Literal, Model, ModelIndex, System,
+};
 use serde::{Deserialize, Serialize};
 
 use super::key_prefix;
@@ -28,44 +30,50 @@ pub(crate) struct Table {
 pub(crate) struct TableColumn {
     #[serde(rename = "type")]
     pub(crate) kind: ColumnType,
+    /// In the record, it is false if any revision has served with the column as required.
     pub(crate) nullable: bool,
     /// SQL literal.
     pub(crate) default: Option<String>,
     /// Table that the column refers to.
     pub(crate) references: Option<String>,
+    /// Values of an `Enum`. The record has those of all revisions, because rows may still have them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) values: BTreeSet<String>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum ColumnType {
-    Text,
-    Bigint,
-    Numeric,
-    Boolean,
-    Timestamptz,
-    Uuid,
-}
-
-impl ColumnType {
-    pub(crate) fn as_str(self) -> &'static str {
-        match self {
-            Self::Text => "text",
-            Self::Bigint => "bigint",
-            Self::Numeric => "numeric",
-            Self::Boolean => "boolean",
-            Self::Timestamptz => "timestamptz",
-            Self::Uuid => "uuid",
-        }
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct TableIndex {
     pub(crate) columns: Vec<String>,
     pub(crate) unique: bool,
     /// Columns of which the index holds only a prefix, with the number of characters.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) prefixes: BTreeMap<String, usize>,
+    /// Columns in which null comes before all values. In the others it comes last.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) nulls_first: BTreeSet<String>,
+}
+
+impl TableIndex {
+    /// The keys in `create index`.
+    pub(super) fn keys(&self) -> String {
+        let key = |column: &String| {
+            let nulls = if self.nulls_first.contains(column) {
+                " nulls first"
+            } else {
+                ""
+            };
+            match self.prefixes.get(column) {
+                Some(characters) => format!("left(\"{column}\", {characters}){nulls}"),
+                None => format!("\"{column}\"{nulls}"),
+            }
+        };
+        let mut keys: Vec<_> = self.columns.iter().map(key).collect();
+        if self.unique {
+            let prefixes = self.prefixes.iter();
+            keys.extend(prefixes.map(|(column, characters)| hash_of_long(column, *characters)));
+        }
+        keys.join(", ")
+    }
 }
 
 impl Schema {
@@ -80,7 +88,11 @@ impl Schema {
                     .iter()
                     .map(|column| (column.column.clone(), table_column(model, column)))
                     .collect();
-                let indexes = declared_indexes(entity).chain(reference_indexes(entity));
+                let declared = entity
+                    .indexes
+                    .iter()
+                    .flat_map(|index| indexes_of(entity, index));
+                let indexes = declared.chain(reference_indexes(entity));
                 let table = Table {
                     columns,
                     indexes: indexes.collect(),
@@ -90,36 +102,90 @@ impl Schema {
             .collect();
         Self { tables }
     }
+
+    pub(crate) fn column(&self, table: &str, column: &str) -> Option<&TableColumn> {
+        self.tables.get(table)?.columns.get(column)
+    }
+
+    /// Adds these columns and indexes of a table, and replaces those with the same names.
+    pub(crate) fn add(&mut self, table: &str, Table { columns, indexes }: Table) {
+        let table = self.tables.entry(table.to_owned()).or_default();
+        table.columns.extend(columns);
+        table.indexes.extend(indexes);
+    }
 }
 
-/// Name of an index in the database.
-pub(crate) fn index_name(entity: &Entity, index: &ModelIndex) -> String {
+/// Name of a unique index in the database. One that holds prefixes has another name than the one over
+/// whole values, because both exist after an upgrade.
+pub(crate) fn unique_index_name(entity: &Entity, index: &ModelIndex) -> String {
     match key_prefix::of_index(entity, index) {
-        Some(_) => prefix_index_name(&index.identifier),
+        Some(_) => truncated(format!("{}_prefix", index.identifier)),
         None => index.identifier.clone(),
     }
 }
 
-/// Name of an index that holds prefixes. It differs from the name of the index over whole values,
-/// because both exist after an upgrade.
-pub(super) fn prefix_index_name(identifier: &str) -> String {
-    truncated(format!("{identifier}_prefix"))
+/// Name of the foreign key of a column.
+pub(crate) fn reference_name(table: &str, column: &str) -> String {
+    identifier(table, column, "fkey")
 }
 
-fn declared_indexes(entity: &Entity) -> impl Iterator<Item = (String, TableIndex)> {
-    entity.indexes.iter().map(|index| {
-        let prefixes = key_prefix::of_index(entity, index).map(|characters| {
-            key_prefix::texts(entity, index)
-                .map(|column| (column.clone(), characters))
-                .collect()
-        });
-        let definition = TableIndex {
-            columns: index.columns.clone(),
-            unique: index.kind == IndexKind::Unique,
-            prefixes: prefixes.unwrap_or_default(),
+/// The indexes in the database that serve one declared index.
+///
+/// A list reads only its page if an index has exactly its order. That order ends with the id, or all
+/// rows with equal values would have to be sorted. PostgreSQL reads an index in both directions, but
+/// lists have null last in both. So optional fields need a second index, in which null comes first.
+fn indexes_of(entity: &Entity, index: &ModelIndex) -> Vec<(String, TableIndex)> {
+    let prefixes = key_prefix::of_index(entity, index).map(|characters| {
+        key_prefix::texts(entity, index)
+            .map(|column| (column.clone(), characters))
+            .collect()
+    });
+    let mut ordered = TableIndex {
+        columns: index.columns.clone(),
+        prefixes: prefixes.unwrap_or_default(),
+        ..TableIndex::default()
+    };
+    let optional = entity
+        .columns
+        .iter()
+        .filter(|column| column.optional && index.columns.contains(&column.column));
+    let optional: BTreeSet<_> = optional.map(|column| column.column.clone()).collect();
+    let mut indexes = Vec::new();
+    if index.kind == IndexKind::Unique {
+        let unique = TableIndex {
+            unique: true,
+            ..ordered.clone()
         };
-        (index_name(entity, index), definition)
-    })
+        indexes.push((unique_index_name(entity, index), unique));
+        // Only rows with a null can have equal values.
+        if optional.is_empty() {
+            return indexes;
+        }
+    }
+    let id = System::Id.column().to_owned();
+    if !ordered.columns.contains(&id) && key_prefix::has_room_for_id(entity, index) {
+        ordered.columns.push(id);
+    }
+    let descending = (!optional.is_empty()).then(|| TableIndex {
+        nulls_first: optional,
+        ..ordered.clone()
+    });
+    // The name follows from the keys, so two revisions never mean different indexes by one name.
+    indexes.extend([ordered].into_iter().chain(descending).map(|definition| {
+        let hash = etag::fingerprint(definition.keys().as_bytes());
+        let first = definition.columns.first().map_or("", String::as_str);
+        (identifier(&entity.table, first, &hash[..8]), definition)
+    }));
+    indexes
+}
+
+/// SHA-256 of a text that is longer than its prefix, so that only equal texts have equal keys.
+///
+/// An index needs an immutable expression, and `convert_to` is not immutable. The cast from text to
+/// bytes is. It interprets backslashes, which are therefore doubled.
+fn hash_of_long(column: &str, characters: usize) -> String {
+    let bytes = format!(r#"replace("{column}", E'\\', E'\\\\')::bytea"#);
+    format!("(case when char_length(\"{column}\") > {characters} then sha256({bytes}) else '' end)")
 }
 
 /// Indexes of references without a declared index. Includes and deletions search by reference.
@@ -135,8 +201,7 @@ fn reference_indexes(entity: &Entity) -> impl Iterator<Item = (String, TableInde
         .map(|column| {
             let definition = TableIndex {
                 columns: vec![column.column.clone()],
-                unique: false,
-                prefixes: BTreeMap::new(),
+                ..TableIndex::default()
             };
             (identifier(&entity.table, &column.column, "ref"), definition)
         })
@@ -146,7 +211,7 @@ fn reference_indexes(entity: &Entity) -> impl Iterator<Item = (String, TableInde
 const IDENTIFIER_MAX: usize = 63;
 
 /// Name of an index or constraint of a column.
-pub(crate) fn identifier(table: &str, column: &str, suffix: &str) -> String {
+fn identifier(table: &str, column: &str, suffix: &str) -> String {
     truncated(format!("{table}_{column}_{suffix}"))
 }
 
@@ -160,20 +225,17 @@ fn truncated(name: String) -> String {
 }
 
 fn table_column(model: &Model, column: &Column) -> TableColumn {
-    let (kind, references) = match &column.kind {
-        Kind::Text { .. } | Kind::Enum { .. } => (ColumnType::Text, None),
-        Kind::Int { .. } => (ColumnType::Bigint, None),
-        Kind::Decimal { .. } => (ColumnType::Numeric, None),
-        Kind::Bool => (ColumnType::Boolean, None),
-        Kind::Timestamp => (ColumnType::Timestamptz, None),
-        Kind::Uuid => (ColumnType::Uuid, None),
-        Kind::Reference { to, .. } => (ColumnType::Uuid, Some(model.entity(*to).table.clone())),
+    let (references, values) = match &column.kind {
+        Kind::Reference { to, .. } => (Some(model.entity(*to).table.clone()), BTreeSet::new()),
+        Kind::Enum { values } => (None, values.iter().cloned().collect()),
+        _ => (None, BTreeSet::new()),
     };
     TableColumn {
-        kind,
+        kind: column.kind.column_type(),
         nullable: column.optional,
         default: column.default.as_ref().map(literal),
         references,
+        values,
     }
 }
 

@@ -111,13 +111,16 @@ pub(crate) fn check(model: &Model, checks: &[Check]) -> Sql {
     builder.finish(format!("select {}", columns.join(", ")))
 }
 
+/// The membership that allows a write is locked until its commit. Otherwise a member could pass the
+/// check just before being removed, and add a new membership just after it.
 fn results(builder: &mut Builder<'_>, alias: &str, checks: &[Check]) -> Vec<String> {
+    builder.locks_inverses = true;
     let results = checks
         .iter()
-        .map(|it| builder.predicate(alias, &it.predicate));
+        .map(|check| format!("({}) is true", builder.predicate(alias, &check.predicate)));
+    let results = results.collect();
+    builder.locks_inverses = false;
     results
-        .map(|result| format!("({result}) is true"))
-        .collect()
 }
 
 /// Locks the parts of locked objects, and returns their ids.

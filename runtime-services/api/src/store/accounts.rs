@@ -14,7 +14,7 @@ use super::{Store, StoreError};
 use crate::access::write::Check;
 
 /// One transaction creates all tables, so the last one stands for all.
-const SCHEMA: &str = "
+pub(super) const SCHEMA: &str = "
 create table orlop_passwords (
     user_id uuid primary key,
     hash text not null,
@@ -74,15 +74,6 @@ pub(crate) enum Rotation {
         user: Uuid,
     },
     Ended,
-}
-
-/// The caller holds the lock of the migration.
-pub(super) async fn create_tables(session: &tokio_postgres::Client) -> Result<(), StoreError> {
-    let missing = "select where to_regclass('orlop_signing_keys') is null";
-    if !session.query_typed(missing, &[]).await?.is_empty() {
-        session.batch_execute(SCHEMA).await?;
-    }
-    Ok(())
 }
 
 pub(super) async fn add_password(
@@ -274,11 +265,13 @@ impl Store {
     }
 
     /// Deletes expired sessions and failures, and the passwords of deleted users. Passwords of another
-    /// type of users stay, so that a release with a wrong `auth.users` can be undone.
+    /// type of users stay, so that a release with a wrong `auth.users` can be undone. So do those of an
+    /// empty table, which the API may have created in place of one that was renamed by hand.
     pub(crate) async fn delete_expired_accounts(&self, users: EntityId) -> Result<(), StoreError> {
         let users = &self.model.entity(users).table;
         let is_deleted = format!(
-            "users_table = '{users}' and not exists (select from \"{users}\" u where u.id = user_id)"
+            "users_table = '{users}' and exists (select from \"{users}\")
+            and not exists (select from \"{users}\" u where u.id = user_id)"
         );
         for (table, condition) in [
             ("orlop_sessions", "expires_at < now()"),

@@ -1,15 +1,14 @@
 //! Constraints of the tables, by the names that PostgreSQL reports when one is violated.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use orlop_contract::types::{Column, Entity, IndexKind, Kind, Model};
 
-use crate::sql::{migration::reference_name, schema::index_name};
+use crate::sql::schema::{reference_name, unique_index_name};
 
 #[derive(Debug, Default)]
 pub(super) struct Constraints {
     constraints: BTreeMap<String, Constraint>,
-    replaced_indexes: BTreeSet<String>,
 }
 
 /// Messages for clients that violate a constraint.
@@ -30,20 +29,17 @@ impl Constraints {
     pub(super) fn of(model: &Model) -> Self {
         let mut all = Self::default();
         for (_, entity) in model.entities() {
-            for index in &entity.indexes {
-                let name = index_name(entity, index);
-                let identifier = &index.identifier;
-                if name != *identifier {
-                    all.replaced_indexes.insert(identifier.clone());
-                }
-                if index.kind == IndexKind::Unique {
-                    // After an upgrade the replaced index may still exist.
-                    for name in [&name, identifier] {
-                        let fields = index.fields.join(", ");
-                        let duplicate = format!("another {} has the same {fields}", entity.name);
-                        let constraint = Constraint::Unique { duplicate };
-                        all.constraints.insert(name.clone(), constraint);
-                    }
+            for index in entity
+                .indexes
+                .iter()
+                .filter(|index| index.kind == IndexKind::Unique)
+            {
+                // The index over whole texts may still exist beside its successor over prefixes.
+                for name in [unique_index_name(entity, index), index.identifier.clone()] {
+                    let fields = index.fields.join(", ");
+                    let duplicate = format!("another {} has the same {fields}", entity.name);
+                    all.constraints
+                        .insert(name, Constraint::Unique { duplicate });
                 }
             }
             for column in &entity.columns {
@@ -65,12 +61,6 @@ impl Constraints {
 
     pub(super) fn get(&self, name: &str) -> Option<&Constraint> {
         self.constraints.get(name)
-    }
-
-    /// Whether an index over whole texts has a successor over prefixes, which also rejects
-    /// duplicates.
-    pub(super) fn is_replaced(&self, index: &str) -> bool {
-        self.replaced_indexes.contains(index)
     }
 }
 

@@ -30,8 +30,14 @@ pub(crate) enum StoreError {
     KeyReused,
     #[error("the statement has too many parameters")]
     TooManyValues,
-    #[error("a text is too long for index {index}")]
-    TextTooLong { index: String },
+    /// A foreign key or an index that this revision does not declare has refused the write.
+    #[error(
+        "{conflict} `{constraint}`, which is from another revision that still runs or was made by hand"
+    )]
+    Undeclared {
+        constraint: String,
+        conflict: &'static str,
+    },
     /// The request had no effect and can be repeated on another connection. Code that runs after a
     /// commit was sent must use [`Self::unrepeatable`].
     #[error("there is no connection to the primary")]
@@ -90,9 +96,12 @@ impl StoreError {
                 Some(Constraint::Reference { missing, .. }),
                 _,
             ) => Self::MissingReference(missing.clone()),
-            (Some(&SqlState::PROGRAM_LIMIT_EXCEEDED), _, Some(index)) => Self::TextTooLong {
-                index: index.to_owned(),
-            },
+            (Some(&SqlState::UNIQUE_VIOLATION), None, Some(index)) => {
+                Self::undeclared("another object has the same values in the index", index)
+            }
+            (Some(&SqlState::PROGRAM_LIMIT_EXCEEDED), _, Some(index)) => {
+                Self::undeclared("a text is too long for the index", index)
+            }
             _ => error.into(),
         }
     }
@@ -100,15 +109,21 @@ impl StoreError {
     /// For statements that delete rows.
     pub(super) fn of_deletion(error: tokio_postgres::Error, constraints: &Constraints) -> Self {
         let name = error.as_db_error().and_then(|error| error.constraint());
-        match (error.code(), name.and_then(|name| constraints.get(name))) {
-            (
-                Some(&SqlState::FOREIGN_KEY_VIOLATION),
-                Some(Constraint::Reference { in_use, .. }),
-            ) => Self::Conflict(in_use.clone()),
-            (Some(&SqlState::FOREIGN_KEY_VIOLATION), _) => {
-                Self::Conflict("an object of a type that is no longer declared refers to it".into())
-            }
-            _ => error.into(),
+        let Some(key) = name.filter(|_| error.code() == Some(&SqlState::FOREIGN_KEY_VIOLATION))
+        else {
+            return error.into();
+        };
+        match constraints.get(key) {
+            Some(Constraint::Reference { in_use, .. }) => Self::Conflict(in_use.clone()),
+            _ => Self::undeclared("a row refers to it by the foreign key", key),
+        }
+    }
+
+    fn undeclared(conflict: &'static str, constraint: &str) -> Self {
+        let constraint = constraint.to_owned();
+        Self::Undeclared {
+            constraint,
+            conflict,
         }
     }
 }

@@ -1,21 +1,25 @@
-//! Changes the tables to fit the declared types before the API serves requests.
+//! Runs the steps that make the tables fit the declared types.
 //!
 //! Each step is its own transaction and is recorded in it, so that locks are short and an
 //! interrupted migration continues where it ended. Indexes on existing tables are built
 //! concurrently, which is not possible in a transaction. They are recorded first and checked at the
 //! next start.
 
-use std::{collections::BTreeMap, error::Error, iter, time::Duration};
+use std::{error::Error, iter, time::Duration};
 
 use deadpool_postgres::{Client, ClientWrapper, Pool, Transaction};
-use orlop_contract::{api::ApiConfig, types::Model};
+use orlop_contract::api::ApiConfig;
 use thiserror::Error;
 use tokio_postgres::{error::SqlState, types::Type};
 
-use super::{StoreError, accounts, idempotency, pool::set_if_supported, standbys};
-use crate::sql::{
-    migration::{self, Existing, Step, Unsupported},
-    schema::Schema,
+use super::{StoreError, accounts, idempotency, pool::set_if_supported, revisions, standbys};
+use crate::{
+    cache, cdn, events,
+    sql::{
+        catalogue::{self, Catalogue},
+        migration::{self, Migration, Occasion, Step},
+        schema::Schema,
+    },
 };
 
 /// Table with one row: the record of all tables.
@@ -32,15 +36,12 @@ create table if not exists orlop_catalogue (
 const BUILD_MILLIS: u128 = Duration::from_hours(4).as_millis();
 /// Maximum time that a statement waits for a table. Other statements on the table wait behind it.
 const TABLE_LOCK_MILLIS: u128 = Duration::from_secs(1).as_millis();
-/// Pause between two attempts, which doubles from the first value to the second.
-const PAUSE: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(3));
 
 #[derive(Debug, Error)]
 pub(crate) enum MigrateError {
-    #[error("the declared types need unsupported changes of tables: {}", join(.0))]
-    Unsupported(Vec<Unsupported>),
-    #[error("{0}")]
-    Data(String),
+    /// Each cause names the table or the index, and the fix.
+    #[error("the stored data does not allow the declared types: {}", .0.join("; "))]
+    Refused(Vec<String>),
     #[error("failed to change the tables with `{statement}`")]
     Statement {
         statement: String,
@@ -59,7 +60,7 @@ pub(crate) enum MigrateError {
 
 impl MigrateError {
     /// Whether another attempt may succeed.
-    fn is_transient(&self) -> bool {
+    pub(super) fn is_transient(&self) -> bool {
         matches!(self, Self::Unavailable(_) | Self::Locked)
     }
 }
@@ -86,89 +87,76 @@ fn is_rejection(error: &(dyn Error + 'static)) -> bool {
         .any(|code| code.starts_with("28") || code == "3D000")
 }
 
+impl From<serde_json::Error> for MigrateError {
+    fn from(error: serde_json::Error) -> Self {
+        Self::Prepare(Box::new(error))
+    }
+}
+
 impl From<tokio_postgres::Error> for MigrateError {
     fn from(error: tokio_postgres::Error) -> Self {
         StoreError::from(error).into()
     }
 }
 
-/// Migrates, and repeats this while the database is not available or its tables are in use. The API
-/// is not ready during this time.
+/// Makes one attempt, and returns the record after it.
 ///
 /// # Errors
-/// If the tables cannot be changed as declared.
-pub(crate) async fn migrate(
-    pool: &Pool,
-    settings: &ApiConfig,
-    model: &Model,
-) -> Result<(), MigrateError> {
-    let declared = Schema::of(model);
-    let mut pause = PAUSE.0;
-    loop {
-        match try_migrate(pool, settings, &declared).await {
-            Err(error) if error.is_transient() => {
-                let error = &error as &dyn Error;
-                tracing::warn!(error, "the tables are not ready; trying again");
-            }
-            result => return result,
-        }
-        tokio::time::sleep(pause).await;
-        pause = (pause * 2).min(PAUSE.1);
-    }
-}
-
-async fn try_migrate(
+/// If the tables cannot be changed as declared, or not now.
+pub(super) async fn migrate(
     pool: &Pool,
     settings: &ApiConfig,
     declared: &Schema,
-) -> Result<(), MigrateError> {
+    occasion: Occasion,
+) -> Result<Schema, MigrateError> {
     let schema = &settings.schema;
     let lock = lock(pool, schema).await?;
     let mut session = open_session(pool).await?;
-    create_internal_tables(&mut session, schema).await?;
-    session.batch_execute(standbys::SCHEMA).await?;
-    if settings.cdn.as_ref().is_some_and(|cdn| cdn.purge.is_some()) {
-        session.batch_execute(crate::cdn::SCHEMA).await?;
+    let catalogue = read_catalogue(&session, schema).await?;
+    let internal = missing_internal_tables(&catalogue, settings);
+    if !internal.is_empty() {
+        lock.as_ref().ok_or(MigrateError::Locked)?;
+        let transaction = begin(&mut session, schema).await?;
+        transaction.batch_execute(&internal).await?;
+        transaction.commit().await?;
     }
-    if settings.auth.as_ref().is_some_and(|it| it.users.is_some()) {
-        accounts::create_tables(&session).await?;
+    let record = read_record(&session).await?;
+    let Migration {
+        mut needed,
+        further,
+    } = migration::plan(&catalogue, &record, declared, occasion).map_err(MigrateError::Refused)?;
+    // Another revision may hold the lock for hours while it builds an index. This one starts meanwhile
+    // if it needs no step.
+    if lock.is_some() && occasion == Occasion::Start {
+        needed.extend(further);
     }
-    let recorded = recorded(&session).await?;
-    let existing = existing(&session, schema).await?;
-    let migration =
-        migration::plan(&recorded, &existing, declared).map_err(MigrateError::Unsupported)?;
-    for step in &migration.steps {
+    for step in &needed {
         // PostgreSQL releases the lock when its session ends.
-        if lock.is_closed() {
-            return Err(MigrateError::Locked);
-        }
+        lock.as_ref()
+            .filter(|lock| !lock.is_closed())
+            .ok_or(MigrateError::Locked)?;
         run(&mut session, schema, step).await?;
     }
-    for index in &migration.undeclared {
-        tracing::warn!(
-            index,
-            "a unique index that no type declares still rejects duplicates"
-        );
-    }
-    tracing::info!(steps = migration.steps.len(), "the tables are up to date");
-    Ok(())
+    tracing::info!(steps = needed.len(), "the tables are up to date");
+    read_record(&session).await
 }
 
 /// Allows one process at a time to migrate. The lock belongs to a session of its own, which holds
 /// nothing else: a session that waits for a lock within a statement would block the concurrent
-/// construction of indexes.
-async fn lock(pool: &Pool, schema: &str) -> Result<ClientWrapper, MigrateError> {
-    // Taken out of the pool, so that the session ends and releases the lock when it is dropped.
-    let client = Client::take(pool.get().await.map_err(StoreError::from)?);
-    set_if_supported(&client, "idle_session_timeout", "0").await?;
+/// construction of indexes. `None` if another process has the lock.
+async fn lock(pool: &Pool, schema: &str) -> Result<Option<ClientWrapper>, MigrateError> {
+    let client = session_for_lock(pool).await?;
     let lock = "select pg_try_advisory_lock(hashtextextended('orlop_migration_steps ' || $1, 0))";
     let rows = client.query_typed(lock, &[(&schema, Type::TEXT)]).await?;
     let is_locked: Option<bool> = rows.first().map(|row| row.try_get(0)).transpose()?;
-    if is_locked == Some(true) {
-        Ok(client)
-    } else {
-        Err(MigrateError::Locked)
-    }
+    Ok((is_locked == Some(true)).then_some(client))
+}
+
+/// A session outside of the pool, which ends and releases its locks when it is dropped.
+pub(super) async fn session_for_lock(pool: &Pool) -> Result<ClientWrapper, MigrateError> {
+    let client = Client::take(pool.get().await.map_err(StoreError::from)?);
+    set_if_supported(&client, "idle_session_timeout", "0").await?;
+    Ok(client)
 }
 
 /// Opens the session of the statements. It does not return to the pool because its settings differ.
@@ -185,33 +173,37 @@ async fn open_session(pool: &Pool) -> Result<ClientWrapper, MigrateError> {
     Ok(client)
 }
 
-async fn create_internal_tables(
-    session: &mut ClientWrapper,
-    schema: &str,
-) -> Result<(), MigrateError> {
-    // `create index if not exists` locks its table even if the index exists.
-    let state = "select count(to_regclass(name)) = 4, exists(select from pg_attribute
-            where attrelid = to_regclass('orlop_outbox') and attname = 'priority')
-        from unnest(array[
-        'orlop_catalogue', 'orlop_idempotency', 'orlop_cache_trust', 'orlop_outbox']) as name";
-    let state = session.query_typed_one(state, &[]).await?;
-    let (has_tables, has_priority): (bool, bool) = (state.try_get(0)?, state.try_get(1)?);
-    if has_tables && has_priority {
-        return Ok(());
+/// The statements that create those of the API's own tables that do not exist. `if not exists` alone
+/// is not enough, because `create index` locks its table even if the index exists.
+fn missing_internal_tables(catalogue: &Catalogue, settings: &ApiConfig) -> String {
+    let has_purges = settings.cdn.as_ref().is_some_and(|cdn| cdn.purge.is_some());
+    let has_users = settings
+        .auth
+        .as_ref()
+        .is_some_and(|auth| auth.users.is_some());
+    let tables = [
+        ("orlop_catalogue", CATALOGUE, true),
+        ("orlop_revisions", revisions::SCHEMA, true),
+        ("orlop_idempotency", idempotency::SCHEMA, true),
+        ("orlop_cache_trust", cache::SCHEMA, true),
+        ("orlop_outbox", events::SCHEMA, true),
+        ("orlop_primary", standbys::SCHEMA, true),
+        ("orlop_purges", cdn::SCHEMA, has_purges),
+        ("orlop_signing_keys", accounts::SCHEMA, has_users),
+    ];
+    let missing = tables
+        .into_iter()
+        .filter(|(name, _, is_used)| *is_used && !catalogue.tables.contains_key(*name));
+    let mut statements: Vec<_> = missing.map(|(_, statements, _)| statements).collect();
+    let outbox = catalogue.tables.get("orlop_outbox");
+    if outbox.is_some_and(|columns| !columns.contains_key("priority")) {
+        statements.push(events::ADD_PRIORITY);
     }
-    let transaction = begin(session, schema).await?;
-    if !has_tables {
-        let tables = format!(
-            "create schema if not exists \"{schema}\"; {CATALOGUE} {} {} {}",
-            idempotency::SCHEMA,
-            crate::cache::SCHEMA,
-            crate::events::SCHEMA,
-        );
-        transaction.batch_execute(&tables).await?;
+    let create_schema = format!("create schema if not exists \"{}\";", settings.schema);
+    if catalogue.tables.is_empty() {
+        statements.insert(0, &create_schema);
     }
-    let priority = crate::events::ADD_PRIORITY;
-    transaction.batch_execute(priority).await?;
-    Ok(transaction.commit().await?)
+    statements.concat()
 }
 
 /// Begins a transaction that changes tables and the record.
@@ -233,50 +225,37 @@ async fn begin<'a>(
     Ok(transaction)
 }
 
-async fn recorded(client: &tokio_postgres::Client) -> Result<Schema, MigrateError> {
-    let select = "select recorded::text from orlop_catalogue";
-    let rows = client.query_typed(select, &[]).await?;
-    let Some(row) = rows.first() else {
-        return Ok(Schema::default());
-    };
-    let text: &str = row.try_get(0)?;
-    serde_json::from_str(text).map_err(|error| MigrateError::Prepare(Box::new(error)))
-}
-
-async fn existing(client: &tokio_postgres::Client, schema: &str) -> Result<Existing, MigrateError> {
-    let indexes = "select relname, indisvalid from pg_index join pg_class on oid = indexrelid
-        where relnamespace = to_regnamespace($1)";
-    let references = "select conname, convalidated from pg_constraint
-        where contype = 'f' and connamespace = to_regnamespace($1)";
-    Ok(Existing {
-        indexes: names(client, indexes, schema).await?,
-        references: names(client, references, schema).await?,
-    })
-}
-
-async fn names(
-    client: &tokio_postgres::Client,
-    select: &str,
+pub(super) async fn read_catalogue(
+    client: &ClientWrapper,
     schema: &str,
-) -> Result<BTreeMap<String, bool>, MigrateError> {
-    let rows = client.query_typed(select, &[(&schema, Type::TEXT)]).await?;
-    let names = rows
-        .iter()
-        .map(|row| Ok((row.try_get(0)?, row.try_get(1)?)));
-    names.collect()
+) -> Result<Catalogue, MigrateError> {
+    let select = client
+        .prepare_typed_cached(catalogue::SELECT, &[Type::TEXT])
+        .await?;
+    let row = client.query_one(&select, &[&schema]).await?;
+    Ok(serde_json::from_str(row.try_get(0)?)?)
+}
+
+async fn read_record(client: &tokio_postgres::Client) -> Result<Schema, MigrateError> {
+    let select = "select recorded::text from orlop_catalogue";
+    match client.query_typed(select, &[]).await?.first() {
+        Some(row) => Ok(serde_json::from_str(row.try_get(0)?)?),
+        None => Ok(Schema::default()),
+    }
 }
 
 async fn run(session: &mut ClientWrapper, schema: &str, step: &Step) -> Result<(), MigrateError> {
     let statement = step.sql();
-    tracing::info!(statement, "changing the tables");
+    if !statement.is_empty() {
+        tracing::info!(statement, "changing the tables");
+    }
     match step {
         Step::RequireNoNull { table, column } => {
-            let rows = session.query_typed(&statement, &[]).await?;
-            let has_null: Option<bool> = rows.first().map(|row| row.try_get(0)).transpose()?;
-            if has_null == Some(true) {
-                return Err(MigrateError::Data(format!(
+            let has_null: bool = session.query_typed_one(&statement, &[]).await?.try_get(0)?;
+            if has_null {
+                return Err(MigrateError::Refused(vec![format!(
                     "column `{column}` of table `{table}` is declared as required, but some rows have no value: set the values or make it optional"
-                )));
+                )]));
             }
         }
         Step::ValidateReference { .. } => execute(session, step, statement).await?,
@@ -290,7 +269,7 @@ async fn run(session: &mut ClientWrapper, schema: &str, step: &Step) -> Result<(
             transaction.commit().await?;
             build_index(session, step, index, statement).await?;
         }
-        _ => {
+        Step::AddIndex { .. } | Step::Change { .. } => {
             let transaction = begin(session, schema).await?;
             execute(transaction.client(), step, statement).await?;
             record(&transaction, step).await?;
@@ -310,11 +289,11 @@ async fn build_index(
 ) -> Result<(), MigrateError> {
     let drop = format!("drop index concurrently if exists \"{index}\"");
     session.batch_execute(&drop).await?;
-    let result = execute(session, step, statement).await;
-    if result.is_err() {
-        session.batch_execute(&drop).await?;
-    }
-    result
+    let Err(error) = session.batch_execute(&statement).await else {
+        return Ok(());
+    };
+    session.batch_execute(&drop).await?;
+    judge_failure(step, statement, error)
 }
 
 async fn execute(
@@ -322,13 +301,18 @@ async fn execute(
     step: &Step,
     statement: String,
 ) -> Result<(), MigrateError> {
-    match client.batch_execute(&statement).await {
-        Ok(()) => Ok(()),
-        Err(error) => Err(failure(step, statement, error)),
-    }
+    let result = client.batch_execute(&statement).await;
+    result.or_else(|error| judge_failure(step, statement, error))
 }
 
-fn failure(step: &Step, statement: String, error: tokio_postgres::Error) -> MigrateError {
+/// Succeeds if the revision can serve without the step. Rows that a later revision has stored must not
+/// prevent an undo.
+fn judge_failure(
+    step: &Step,
+    statement: String,
+    error: tokio_postgres::Error,
+) -> Result<(), MigrateError> {
+    let refused = |cause: String| Err(MigrateError::Refused(vec![cause]));
     match (step, error.code()) {
         (
             Step::AddIndex {
@@ -338,38 +322,59 @@ fn failure(step: &Step, statement: String, error: tokio_postgres::Error) -> Migr
                 ..
             },
             Some(&SqlState::UNIQUE_VIOLATION),
-        ) => MigrateError::Data(format!(
+        ) => refused(format!(
             "index `{index}` cannot be unique: rows of table `{table}` have the same {}; change them or declare the index as Plain",
             definition.columns.join(", ")
         )),
-        (Step::AddIndex { table, index, .. }, Some(&SqlState::PROGRAM_LIMIT_EXCEEDED)) => {
-            MigrateError::Data(format!(
-                "index `{index}` cannot be built: rows of table `{table}` have texts that are longer than declared; shorten them or increase `maxLength`"
-            ))
+        (
+            Step::AddIndex {
+                table,
+                index,
+                definition,
+                ..
+            },
+            Some(&SqlState::PROGRAM_LIMIT_EXCEEDED),
+        ) => {
+            if definition.unique {
+                return refused(format!(
+                    "index `{index}` cannot be built: rows of table `{table}` have texts that are longer than declared; shorten them or increase `maxLength`"
+                ));
+            }
+            tracing::warn!(
+                table,
+                index,
+                "serving without an index, because stored texts are longer than `maxLength`"
+            );
+            Ok(())
         }
-        (Step::CreateTable { table, .. }, Some(&SqlState::DUPLICATE_TABLE)) => {
-            MigrateError::Data(format!(
-                "table `{table}` exists but was not created by this API: rename it or give the API another schema"
-            ))
+        // The key still checks all writes.
+        (Step::ValidateReference { table, name }, Some(&SqlState::FOREIGN_KEY_VIOLATION)) => {
+            tracing::warn!(
+                table,
+                key = name,
+                "some rows refer to objects that were deleted while no revision declared the relation"
+            );
+            Ok(())
         }
-        (_, _) => match StoreError::from(error) {
+        _ => Err(match StoreError::from(error) {
             StoreError::Internal(source) => MigrateError::Statement { statement, source },
             other => other.into(),
-        },
+        }),
     }
 }
 
 /// Adds the result of a step to the record. Reads the record first, because a process of the first
 /// release may have changed it.
 async fn record(transaction: &Transaction<'_>, step: &Step) -> Result<(), MigrateError> {
-    let before = recorded(transaction.client()).await?;
+    let before = read_record(transaction.client()).await?;
     let mut after = before.clone();
-    step.apply_to(&mut after);
+    if let Some((table, recorded)) = step.recorded() {
+        after.add(table, recorded);
+    }
     if after == before {
         return Ok(());
     }
-    let after =
-        serde_json::to_string(&after).map_err(|error| MigrateError::Prepare(Box::new(error)))?;
+    let after = serde_json::to_string(&after)?;
     let write =
         "insert into orlop_catalogue (recorded, migrated_at) values ($1::text::jsonb, now())
         on conflict (only_row) do update
@@ -378,9 +383,4 @@ async fn record(transaction: &Transaction<'_>, step: &Step) -> Result<(), Migrat
         .query_typed(write, &[(&after, Type::TEXT)])
         .await?;
     Ok(())
-}
-
-fn join(changes: &[Unsupported]) -> String {
-    let messages: Vec<_> = changes.iter().map(ToString::to_string).collect();
-    messages.join("; ")
 }

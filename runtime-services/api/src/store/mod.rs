@@ -8,13 +8,15 @@ mod error;
 mod executor;
 pub(crate) mod idempotency;
 mod json;
-pub(crate) mod migrate;
+mod migrate;
 pub(crate) mod pool;
 mod primary;
 mod publish;
 mod read;
+mod revisions;
 mod servers;
 mod standbys;
+mod tables;
 mod write;
 
 use std::{sync::Arc, time::Duration};
@@ -26,7 +28,6 @@ use orlop_contract::{
     types::{EntityId, Model},
 };
 use tokio::time::Instant;
-use tokio_postgres::types::Type;
 use uuid::Uuid;
 
 use crate::{
@@ -44,12 +45,16 @@ use crate::{
 use commit::Commits;
 use constraint::Constraints;
 pub(crate) use error::StoreError;
+pub(crate) use migrate::MigrateError;
 pub(crate) use read::Page;
+use revisions::Revision;
 pub(crate) use servers::Servers;
+pub(crate) use tables::{Tables, Watch};
 pub(crate) use write::Creation;
 
-/// Maximum number of attempts at a write that outdated indexes reject. Each attempt drops one.
-const ATTEMPTS_MAX: usize = 3;
+/// Maximum number of attempts at a write that unused constraints refuse. Each attempt drops one, and a
+/// type has at most 16 relations and 16 indexes.
+const ATTEMPTS_MAX: usize = 32;
 
 /// Version and JSON of one object.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,6 +75,7 @@ pub(crate) struct Store {
     /// Takes the keys of each change, if a CDN is purged.
     purges: Option<Queue>,
     constraints: Constraints,
+    revision: Arc<Revision>,
     /// By entity.
     representations: Vec<Representation>,
 }
@@ -87,18 +93,20 @@ struct Representation {
 impl Store {
     pub(crate) fn new(
         config: &Config,
-        model: Arc<Model>,
+        tables: &Tables,
         servers: Arc<Servers>,
         cache: Cache,
         relays: Vec<Waker>,
         purges: Option<Queue>,
     ) -> Self {
+        let model = Arc::new(config.model.clone());
         let representations = model
             .entities()
             .map(|(id, _)| representation(config, &model, id))
             .collect();
         Self {
             constraints: Constraints::of(&model),
+            revision: Arc::clone(&tables.revision),
             representations,
             model,
             servers,
@@ -146,42 +154,17 @@ impl Store {
         let write = || primary.repeat(deadline, |client| attempt(client, deadline));
         for _ in 1..ATTEMPTS_MAX {
             let result = write().await;
-            let Err(StoreError::TextTooLong { index }) = &result else {
+            let Err(StoreError::Undeclared { constraint, .. }) = &result else {
                 return result;
             };
-            let dropped = primary.repeat(deadline, |client| self.drop_unneeded(client, index));
+            let dropped = primary.repeat(deadline, |client| {
+                self.revision.drop_unused(client, constraint)
+            });
             if !dropped.await? {
                 return result;
             }
         }
         write().await
-    }
-
-    /// Drops an index that rejects a long text, unless it is still needed. Returns whether it is
-    /// gone.
-    ///
-    /// An index over whole texts stays after an upgrade, because an older revision may use it. It
-    /// is not needed once its successor over prefixes exists. An index that no type declares is
-    /// needed only if it is unique.
-    async fn drop_unneeded(&self, client: Client, index: &str) -> Result<bool, StoreError> {
-        let find = "select indisunique, exists (
-                select from orlop_catalogue, jsonb_each(recorded->'tables') as recorded_table
-                where recorded_table.value->'indexes' ? $1
-            ) from pg_index where indexrelid = to_regclass(quote_ident($1))";
-        let rows = client.query_typed(find, &[(&index, Type::TEXT)]).await?;
-        // Another request may have dropped it.
-        let Some(row) = rows.first() else {
-            return Ok(true);
-        };
-        let (is_unique, is_recorded): (bool, bool) = (row.try_get(0)?, row.try_get(1)?);
-        let is_needed = is_unique && !self.constraints.is_replaced(index);
-        if is_needed || !is_recorded {
-            return Ok(false);
-        }
-        tracing::info!(index, "dropping an index that cannot hold a long text");
-        let drop = format!("drop index concurrently if exists \"{index}\"");
-        client.batch_execute(&drop).await?;
-        Ok(true)
     }
 }
 

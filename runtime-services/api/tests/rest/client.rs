@@ -55,6 +55,20 @@ impl Client {
         self.send("GET", path, &[], "").await
     }
 
+    /// All objects of a list, page by page. `path` has a query.
+    pub(crate) async fn all(self, path: &str) -> Vec<Value> {
+        let (mut objects, mut after) = (Vec::new(), String::new());
+        loop {
+            let page = self.get(&format!("{path}{after}")).await.expect(200).json();
+            objects.extend(page["items"].as_array().unwrap().clone());
+            assert!(objects.len() < 10_000, "{path} has no last page");
+            match page["next"].as_str() {
+                Some(next) => after = format!("&after={next}"),
+                None => return objects,
+            }
+        }
+    }
+
     pub(crate) async fn post(self, path: &str, body: &Value) -> Answer {
         self.post_with(path, &[], body).await
     }

@@ -11,20 +11,25 @@
 
 mod access;
 mod cached;
+mod changed_tables;
 mod client;
 mod connections;
 mod crud;
 mod dismissal;
+mod evolution;
 mod faults;
 mod gateway;
 mod graphql;
 mod issuer;
+mod large_tables;
 mod lists;
+mod memberships;
 mod migrations;
 mod processes;
 mod races;
 mod random_requests;
 mod rates;
+mod removals;
 mod sign_in;
 mod standbys;
 #[path = "../support/mod.rs"]

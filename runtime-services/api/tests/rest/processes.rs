@@ -247,8 +247,8 @@ async fn a_migration_that_was_killed_at_any_step_is_completed() {
         count(&watcher, "pg_constraint where not convalidated").await,
         0
     );
-    let indexes = "pg_indexes where indexname in \
-                   ('supplier_name_key_prefix', 'product_stock_idx', 'product_supplier_id_ref')";
+    let indexes = "pg_indexes where indexdef like '%(stock, id)' \
+                   or indexname in ('supplier_name_key_prefix', 'product_supplier_id_ref')";
     assert_eq!(count(&watcher, indexes).await, 3);
     let products = program.api.get("/api/products").await.expect(200);
     assert_eq!(products.json()["items"][1]["stock"], 0);

@@ -7,7 +7,7 @@ use orlop_api::{
     config::{Addresses, Administrator, Config},
 };
 use orlop_contract::api::ApiConfig;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 use tokio_postgres::NoTls;
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -27,7 +27,7 @@ pub(crate) struct TestServer {
     pub(crate) api: Client,
     pub(crate) health: Client,
     pub(crate) task: JoinHandle<anyhow::Result<()>>,
-    _stop: DropGuard,
+    stop: DropGuard,
 }
 
 pub(crate) fn types() -> Value {
@@ -42,6 +42,20 @@ pub(crate) fn config(types: Value) -> ApiConfig {
         types: serde_json::from_value(types).unwrap(),
         ..ApiConfig::default()
     }
+}
+
+/// Settings in which everybody can read and write these types.
+pub(crate) fn open_config(mut types: Value) -> ApiConfig {
+    for declared in types
+        .as_array_mut()
+        .unwrap()
+        .iter_mut()
+        .filter(|declared| declared["partOf"].is_null())
+    {
+        declared["access"] =
+            json!([{"name": "all", "roles": ["anonymous"], "allow": ["Read", "Write"]}]);
+    }
+    config(types)
 }
 
 /// An API with users, access rules and GraphQL. `changes` replace members of its configuration.
@@ -122,7 +136,7 @@ impl TestServer {
             api: Client(service.address().unwrap()),
             health: Client(service.health_address().unwrap()),
             task: tokio::spawn(service.run(stop.clone())),
-            _stop: stop.drop_guard(),
+            stop: stop.drop_guard(),
         }
     }
 
@@ -162,8 +176,16 @@ impl TestServer {
         .await;
     }
 
+    /// Stops the server, and waits until PostgreSQL has noticed that and has only the `others` left.
+    pub(crate) async fn end(self, postgres: &Postgres, others: usize) {
+        drop(self.stop);
+        self.task.await.unwrap().unwrap();
+        until_running(postgres, others).await;
+    }
+
     /// Waits until the server ends, and returns its error.
     pub(crate) async fn error(self) -> String {
+        until("the API ends", async || self.task.is_finished()).await;
         format!("{:#}", self.task.await.unwrap().unwrap_err())
     }
 }
@@ -180,6 +202,16 @@ pub(crate) async fn database(postgres: &Postgres) -> tokio_postgres::Client {
 pub(crate) async fn execute(postgres: &Postgres, statements: &str) {
     let client = database(postgres).await;
     client.batch_execute(statements).await.unwrap();
+}
+
+/// Waits until this number of processes holds the lock of a revision.
+pub(crate) async fn until_running(postgres: &Postgres, processes: usize) {
+    let database = database(postgres).await;
+    let locks = "pg_locks where locktype = 'advisory' and mode = 'ShareLock'";
+    until("no other API runs", async || {
+        usize::try_from(count(&database, locks).await) == Ok(processes)
+    })
+    .await;
 }
 
 /// Waits until the standby has replayed the present WAL of the primary.

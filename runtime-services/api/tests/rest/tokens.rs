@@ -27,6 +27,32 @@ async fn status(server: &TestServer, token: &str) -> u16 {
         .as_u16()
 }
 
+/// The access tokens of Amazon Cognito have `client_id` in place of `aud`, and its ID tokens have only `aud`.
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn the_audience_can_be_in_another_claim() {
+    let (postgres, issuer) = (Postgres::start().await, Issuer::start().await);
+    let mut auth = issuer.auth();
+    auth["issuers"][0]["audienceClaim"] = json!("client_id");
+    let server = TestServer::ready(&postgres, None, protected(&json!({"auth": auth}))).await;
+    for (claims, expected) in [
+        (json!({"aud": null, "client_id": "shop"}), 200),
+        (
+            json!({"aud": "https://other.example", "client_id": ["shop"]}),
+            200,
+        ),
+        (json!({"aud": null, "client_id": "other"}), 401),
+        (json!({"aud": "shop"}), 401),
+        (json!({"aud": null, "client_id": "shop", "exp": 1}), 401),
+    ] {
+        assert_eq!(
+            status(&server, &issuer.token(&claims)).await,
+            expected,
+            "{claims}"
+        );
+    }
+}
+
 #[tokio::test]
 #[ignore = "needs postgresql"]
 async fn expired_unsigned_wrongly_signed_and_foreign_tokens_are_refused() {

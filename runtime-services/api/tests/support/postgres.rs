@@ -25,6 +25,9 @@ pub(crate) struct Postgres {
     process: Option<Process>,
 }
 
+#[derive(Debug)]
+pub(crate) struct Backup(Directory);
+
 impl Postgres {
     pub(crate) async fn start() -> Self {
         let directory = Directory::new("postgres");
@@ -34,15 +37,33 @@ impl Postgres {
 
     /// Starts a standby that streams from this server.
     pub(crate) async fn standby(&self) -> Self {
-        let directory = Directory::new("standby");
+        Self::start_in(self.copy(&["--write-recovery-conf"])).await
+    }
+
+    pub(crate) fn backup(&self) -> Backup {
+        Backup(self.copy(&[]))
+    }
+
+    /// Starts again with the files of the backup, at the same address.
+    pub(crate) async fn restore(&mut self, backup: &Backup) {
+        self.crash();
+        let data = self.directory.path().join("data");
+        fs::remove_dir_all(&data).unwrap();
+        copy(&backup.0.path().join("data"), &data);
+        self.restart().await;
+    }
+
+    fn copy(&self, options: &[&str]) -> Directory {
+        let directory = Directory::new("copy");
         let mut command = unprivileged(programs().join("pg_basebackup"), USER, directory.path());
         command
             .args(["--dbname", &format!("{}?connect_timeout=10", self.url())])
-            .args(["--write-recovery-conf", "--checkpoint=fast", "--no-sync"])
+            .args(["--checkpoint=fast", "--no-sync"])
+            .args(options)
             .arg("--pgdata")
             .arg(directory.path().join("data"));
         succeed(&mut command);
-        Self::start_in(directory).await
+        directory
     }
 
     async fn start_in(directory: Directory) -> Self {

@@ -79,9 +79,14 @@ pub struct Issuer {
     /// Exact value of the claim `iss`.
     #[schemars(length(min = 8, max = 300), regex(pattern = ISSUER_URL))]
     pub url: String,
-    /// Value that the claim `aud` must contain.
+    /// Value that the claim `aud`, or the one of `audienceClaim`, must contain.
     #[schemars(length(min = 1, max = 300))]
     pub audience: String,
+    /// Claim that contains `audience`. The access tokens of Amazon Cognito need `client_id`.
+    /// Default: `aud`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 200), regex(pattern = CLAIM))]
+    pub audience_claim: Option<String>,
     /// Address of the public keys. Default: the one that OIDC discovery finds below `url`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 8, max = 300), regex(pattern = ISSUER_URL))]

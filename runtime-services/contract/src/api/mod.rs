@@ -67,6 +67,14 @@ pub const PARTS_MAX: usize = 500;
 /// Length of a password. The minimum is that of NIST SP 800-63B-3.
 pub const PASSWORD_CHARS: std::ops::RangeInclusive<usize> = 8..=256;
 
+/// The termination message of an API whose types do not fit the stored data.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Refusal {
+    /// Each names a table or an index, the cause and the fix.
+    pub refused_changes: Vec<String>,
+}
+
 /// The configuration of one API.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]

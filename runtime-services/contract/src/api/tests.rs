@@ -57,7 +57,7 @@ fn settings_that_cannot_work_or_that_give_rights_away_are_refused() {
         ("/types/0/fields/1/default", json!(null), "auth.signUp: cannot set fields"),
         ("/types/0/fields/2/optional", json!(false), "sets only `email` and `role`"),
         ("/types/1/access/0/allow/0", json!("Create"), "can only change objects that it can read"),
-        (condition, json!({"field": "price.a", "claim": "a"}), "`Note` has no relation `price`"),
+        (condition, json!({"field": "price.a", "claim": "a"}), "`Note` has no relation or inverse `price`"),
         (condition, json!({"field": "author.a", "claim": "a"}), "`User` has no field `a`"),
         (condition, json!({"field": "price", "claim": "a"}), "must not be a `Decimal`"),
         (condition, json!({"field": "author.role", "values": ["b"]}), "`b` is not a valid value"),

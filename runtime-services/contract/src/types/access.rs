@@ -45,8 +45,9 @@ pub struct Access {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Condition {
-    /// `id`, a field or a relation, also behind other relations, as in `customer.tenant`. It must not
-    /// be a `Decimal` or a `Timestamp`.
+    /// `id`, a field or a relation, also behind relations and inverses, as in `team.memberships.user`.
+    /// One object of an inverse must meet all conditions behind it. It must not be a `Decimal` or a
+    /// `Timestamp`.
     #[schemars(length(min = 1, max = 163), regex(pattern = FIELD_PATH))]
     pub field: String,
     /// Claim of the token that the field must equal. A claim with a list allows each of its values.

@@ -8,6 +8,7 @@
 
 mod access;
 mod bound;
+pub mod changes;
 mod decimal;
 mod model;
 pub(crate) mod name;
@@ -19,8 +20,8 @@ pub use access::{
 };
 pub use decimal::Decimal;
 pub use model::{
-    Column, Entity, EntityId, Kind, Literal, Model, ModelCondition, ModelEvent, ModelIndex,
-    Operand, Rule, System,
+    Column, ColumnType, Entity, EntityId, Kind, Literal, Model, ModelCondition, ModelEvent,
+    ModelIndex, Operand, Rule, System,
 };
 pub use validate::{Problem, TYPES_MAX, validate};
 pub(crate) use validate::{Problems, access::check_callers};
@@ -34,7 +35,7 @@ use crate::kafka;
 pub const TYPE_NAME: &str = "^[A-Z][A-Za-z0-9]*$";
 /// Pattern for names of fields, relations, indexes, access rules and events.
 pub const NAME: &str = "^[a-z][A-Za-z0-9]*$";
-/// Pattern for names of columns in the database.
+/// Pattern for names of schemas, tables and columns in the database.
 pub const COLUMN_NAME: &str = "^[a-z][a-z0-9_]*$";
 /// Pattern for names of components and queues.
 pub(crate) const LABEL: &str = "^[a-z]([-a-z0-9]*[a-z0-9])?$";
@@ -48,6 +49,11 @@ pub struct Type {
     /// Name of the type in the singular. `OrderItem` is served at `/order-items`.
     #[schemars(length(min = 1, max = 30), regex(pattern = TYPE_NAME))]
     pub name: String,
+    /// Table in the database. Set it when you rename a type, so that the type keeps its objects.
+    /// Default: the name in lower case with underscores, for example `order_item`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 60), regex(pattern = COLUMN_NAME))]
+    pub table: Option<String>,
     /// Parent of these objects. A part is created with its parent in one transaction, is deleted
     /// with it, and has its access rules. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -90,6 +96,15 @@ pub struct Type {
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
     )]
     pub events: Vec<Event>,
+}
+
+impl Type {
+    /// Name of its table in SQL.
+    #[must_use]
+    pub fn table(&self) -> String {
+        let derived = || name::snake(&self.name);
+        self.table.clone().unwrap_or_else(derived)
+    }
 }
 
 /// Parent of a part.

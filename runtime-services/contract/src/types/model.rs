@@ -1,5 +1,7 @@
 //! Validated types with the derived names of tables, columns and paths.
 
+use serde::{Deserialize, Serialize};
+
 use super::{Action, Decimal, EventOn, IndexKind};
 
 /// Validated set of types. An [`EntityId`] is valid only for the model that returned it.
@@ -67,6 +69,13 @@ impl Model {
                     _ => None,
                 })
         })
+    }
+
+    /// The entity that refers to `id` by the inverse `name`, and its column with the reference.
+    #[must_use]
+    pub fn inverse(&self, id: EntityId, name: &str) -> Option<(EntityId, &Column)> {
+        let (other, column, _) = self.inverses(id).find(|(_, _, inverse)| *inverse == name)?;
+        Some((other, column))
     }
 
     /// Parts of `id`: the entity, its column that refers to the parent, and the name of the list.
@@ -178,7 +187,7 @@ pub struct Rule {
 /// Condition of a rule: a field equals one of some values.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ModelCondition {
-    /// Relations that lead from the object to the one with the field.
+    /// Relations and inverses that lead from the object to the one with the field.
     pub relations: Vec<String>,
     pub field: String,
     pub operand: Operand,
@@ -218,6 +227,47 @@ pub enum Kind {
         /// Name of the list of referring objects on the other side.
         inverse: Option<String>,
     },
+}
+
+impl Kind {
+    /// Kinds with the same type of column can replace each other, such as a Text and an Enum.
+    #[must_use]
+    pub fn column_type(&self) -> ColumnType {
+        match self {
+            Self::Text { .. } | Self::Enum { .. } => ColumnType::Text,
+            Self::Int { .. } => ColumnType::Bigint,
+            Self::Decimal { .. } => ColumnType::Numeric,
+            Self::Bool => ColumnType::Boolean,
+            Self::Timestamp => ColumnType::Timestamptz,
+            Self::Uuid | Self::Reference { .. } => ColumnType::Uuid,
+        }
+    }
+}
+
+/// Type of a column in PostgreSQL.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum ColumnType {
+    Text,
+    Bigint,
+    Numeric,
+    Boolean,
+    Timestamptz,
+    Uuid,
+}
+
+impl ColumnType {
+    #[must_use]
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Text => "text",
+            Self::Bigint => "bigint",
+            Self::Numeric => "numeric",
+            Self::Boolean => "boolean",
+            Self::Timestamptz => "timestamptz",
+            Self::Uuid => "uuid",
+        }
+    }
 }
 
 /// Declared value of a default or a condition.

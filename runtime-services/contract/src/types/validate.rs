@@ -7,10 +7,7 @@ mod relations;
 
 use std::{collections::BTreeMap, fmt};
 
-use super::{
-    Entity, EntityId, Model, Type, bound,
-    name::{collection, snake},
-};
+use super::{Entity, EntityId, Model, Type, bound, name::collection};
 
 /// Maximum number of types of one API.
 pub const TYPES_MAX: usize = 64;
@@ -43,7 +40,7 @@ pub fn validate(types: &[Type]) -> Result<Model, Vec<Problem>> {
     let ids = identify(types, &mut problems);
     let entities = types
         .iter()
-        .map(|declared| entity(declared, &ids, &mut problems))
+        .map(|declared| entity(declared, types, &ids, &mut problems))
         .collect();
     let mut model = Model { entities };
     if problems.found.is_empty() {
@@ -89,6 +86,16 @@ fn identify<'a>(types: &'a [Type], problems: &mut Problems) -> Ids<'a> {
         } else if name.starts_with("Orlop") {
             problems.add(&path, "names that start with `Orlop` are reserved");
         }
+        if let Some(table) = &declared.table
+            && (!bound::is_column_name(table, 60)
+                || table.starts_with("orlop_")
+                || table.starts_with("pg_"))
+        {
+            problems.add(
+                format!("types[{name}].table"),
+                "must be at most 60 lower-case letters, digits and underscores and start with a letter, not with `orlop_` or `pg_`",
+            );
+        }
         if ids.insert(name, EntityId(at)).is_some() {
             problems.add(&path, "is declared twice");
         }
@@ -96,10 +103,11 @@ fn identify<'a>(types: &'a [Type], problems: &mut Problems) -> Ids<'a> {
     ids
 }
 
-fn entity(declared: &Type, ids: &Ids<'_>, problems: &mut Problems) -> Entity {
+fn entity(declared: &Type, types: &[Type], ids: &Ids<'_>, problems: &mut Problems) -> Entity {
     // Destructured so that the compiler reports a new field here.
     let Type {
         name,
+        table: _,
         part_of,
         fields,
         relations,
@@ -109,7 +117,7 @@ fn entity(declared: &Type, ids: &Ids<'_>, problems: &mut Problems) -> Entity {
         events,
     } = declared;
     let at = format!("types[{name}]");
-    let table = snake(name);
+    let table = declared.table();
 
     for (what, count, max) in [
         ("fields", fields.len(), 48),
@@ -133,7 +141,7 @@ fn entity(declared: &Type, ids: &Ids<'_>, problems: &mut Problems) -> Entity {
     );
     let parent = part_of
         .as_ref()
-        .and_then(|part_of| column::of_parent(&at, part_of, ids, problems));
+        .and_then(|part_of| column::of_parent(&at, part_of, types, ids, problems));
     let parent_name = parent.as_ref().map(|column| column.name.clone());
     columns.extend(parent);
     column::check_unique(&at, &columns, problems);

@@ -73,6 +73,7 @@ fn api(platform: &ValidatedPlatform, component: &ApiComponent) -> AppService {
 fn with_object_names(platform: &ValidatedPlatform, api: &Api) -> Api {
     let Api {
         database,
+        schema,
         cache,
         base_path,
         types,
@@ -108,6 +109,7 @@ fn with_object_names(platform: &ValidatedPlatform, api: &Api) -> Api {
         cache: cache
             .as_deref()
             .map(|cache| platform.application.object_name(cache)),
+        schema: schema.clone(),
         base_path: base_path.clone(),
         types,
         auth: auth.clone(),

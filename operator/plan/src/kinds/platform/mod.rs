@@ -1,5 +1,6 @@
 //! AppPlatform: one object for each declared component, and the edge for components with routes.
 
+mod api_schemas;
 mod children;
 mod component;
 mod defaults;
@@ -105,7 +106,9 @@ impl Reconcile for AppPlatform {
             .volumes
             .iter()
             .find_map(|volume| volume.refusal(observed));
-        release_settings::refusal(platform, observed).or(of_volume)
+        release_settings::refusal(platform, observed)
+            .or(of_volume)
+            .or_else(|| api_schemas::unclear_rename(platform, observed))
     }
 
     /// A Backup expires when the range of the store begins after it.

@@ -18,7 +18,7 @@ use orlop_crds::{
 
 pub(crate) use self::job::ValidatedJob;
 use super::{
-    host_names, migrations,
+    api_schemas, host_names, migrations,
     release_settings::{self, Released, template_with_defaults},
     secrets::{self, ValidatedSecret},
     shared_volumes,
@@ -141,6 +141,7 @@ pub(crate) fn validate(
     cache_names(&name, spec)?;
     references(spec, &components)?;
     events(spec)?;
+    api_schemas::validate(spec)?;
     cdn::validate(spec)?;
     migrations::validate(spec)?;
     file_settings(spec)?;

@@ -10,6 +10,7 @@ mod job_checks;
 mod migration;
 mod observation;
 mod pod;
+mod renames;
 mod scale;
 mod single_instance;
 mod status;
@@ -92,6 +93,7 @@ impl Reconcile for AppService {
         let mounter = service.mounter();
         bindings::wrong_engine(bindings::targets(&service.spec), observed)
             .or_else(|| mounter.refusal(Some(&service.revision), service.conflict(), observed))
+            .or_else(|| renames::refusal(service, observed))
     }
 
     fn broken_rules(&self, _: &ValidatedService, rules: &Rules, _: &Observed) -> Vec<BrokenRule> {

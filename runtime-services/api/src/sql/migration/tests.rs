@@ -1,8 +1,8 @@
-use orlop_contract::types::{Type, validate};
+use orlop_contract::types::{ColumnType, System, Type, validate};
 use serde_json::json;
 
 use super::*;
-use crate::fixture;
+use crate::{fixture, sql::catalogue::Reference};
 
 fn schema(types: serde_json::Value) -> Schema {
     let types: Vec<Type> = serde_json::from_value(types).unwrap();
@@ -14,36 +14,81 @@ fn product(fields: &serde_json::Value, indexes: &serde_json::Value) -> Schema {
     schema(json!([{"name": "Product", "fields": fields, "indexes": indexes}]))
 }
 
-/// Database in which all recorded indexes and references are complete.
-fn complete(recorded: &Schema) -> Existing {
-    let mut existing = Existing::default();
-    for (name, table) in &recorded.tables {
-        for index in table.indexes.keys() {
-            existing.indexes.insert(index.clone(), true);
-        }
+/// The catalogue of a database that has exactly these tables.
+fn complete(tables: &Schema) -> Catalogue {
+    let stored = |kind: ColumnType, nullable, has_default| StoredColumn {
+        type_name: kind.as_str().to_owned(),
+        nullable,
+        has_default,
+    };
+    let mut catalogue = Catalogue::default();
+    for (name, table) in &tables.tables {
+        let system = System::ALL.map(|system| {
+            (
+                system.column().to_owned(),
+                stored(system.kind().column_type(), false, true),
+            )
+        });
+        let mut columns = Columns::from(system);
         for (column, definition) in &table.columns {
-            if definition.references.is_some() {
-                existing
-                    .references
-                    .insert(reference_name(name, column), true);
-            }
+            columns.insert(
+                column.clone(),
+                stored(
+                    definition.kind,
+                    definition.nullable,
+                    definition.default.is_some(),
+                ),
+            );
+            catalogue
+                .references
+                .extend(definition.references.clone().map(|to| Reference {
+                    name: reference_name(name, column),
+                    table: name.clone(),
+                    to,
+                    is_validated: true,
+                }));
         }
+        catalogue.tables.insert(name.clone(), columns);
+        catalogue.indexes.extend(
+            table
+                .indexes
+                .keys()
+                .map(|index| (index.clone(), name.clone())),
+        );
     }
-    existing
+    catalogue
 }
 
-fn change(from: &Schema, to: &Schema) -> Result<Migration, Vec<Unsupported>> {
-    plan(from, &complete(from), to)
+fn steps(catalogue: &Catalogue, record: &Schema, declared: &Schema) -> Vec<Step> {
+    let Migration { needed, further } = plan(catalogue, record, declared, Occasion::Start).unwrap();
+    [needed, further].concat()
+}
+
+fn sql(steps: &[Step]) -> Vec<String> {
+    steps
+        .iter()
+        .map(Step::sql)
+        .filter(|statement| !statement.is_empty())
+        .collect()
+}
+
+fn recorded(mut record: Schema, steps: &[Step]) -> Schema {
+    for (table, added) in steps.iter().filter_map(Step::recorded) {
+        record.add(table, added);
+    }
+    record
 }
 
 fn statements(from: &Schema, to: &Schema) -> Vec<String> {
-    let migration = change(from, to).unwrap();
-    migration.steps.iter().map(Step::sql).collect()
+    sql(&steps(&complete(from), from, to))
 }
 
 fn errors(from: &Schema, to: &Schema) -> Vec<String> {
-    let unsupported = change(from, to).unwrap_err();
-    unsupported.iter().map(ToString::to_string).collect()
+    plan(&complete(from), from, to, Occasion::Start).unwrap_err()
+}
+
+fn columns<'a>(catalogue: &'a mut Catalogue, table: &str) -> &'a mut Columns {
+    catalogue.tables.get_mut(table).unwrap()
 }
 
 #[test]
@@ -55,9 +100,9 @@ fn an_empty_database_gets_all_tables_then_references_then_indexes() {
 #[test]
 fn a_complete_migration_has_no_further_steps() {
     let declared = Schema::of(&fixture::model());
-    let record = change(&Schema::default(), &declared).unwrap().record;
-    assert_eq!(record, declared);
-    assert_eq!(change(&record, &declared).unwrap().steps, []);
+    let first = steps(&Catalogue::default(), &Schema::default(), &declared);
+    assert_eq!(recorded(Schema::default(), &first), declared);
+    assert_eq!(steps(&complete(&declared), &declared, &declared), []);
 }
 
 #[test]
@@ -117,23 +162,73 @@ fn a_removed_field_keeps_its_column_which_becomes_nullable() {
 }
 
 #[test]
-fn the_old_revision_can_restart_after_the_migration_of_the_new_one() {
-    let old = product(&json!([{"name": "removed", "type": "Text"}]), &json!([]));
-    let new = product(
-        &json!([{"name": "note", "type": "Text", "maxLength": 40, "default": "x"}]),
-        &json!([{"name": "note", "fields": ["note"], "kind": "Unique"}]),
+fn only_a_column_that_was_never_required_must_have_values() {
+    let note = |optional: bool| {
+        product(
+            &json!([{"name": "note", "type": "Text", "optional": optional}]),
+            &json!([]),
+        )
+    };
+    let (required, optional) = (note(false), note(true));
+    let check = ["select exists (select from \"product\" where \"note\" is null)"];
+    assert_eq!(statements(&optional, &required), check);
+    let (nullable, eased) = (
+        complete(&optional),
+        steps(&complete(&required), &required, &optional),
     );
-    let record = change(&old, &new).unwrap().record;
-    let restarted = change(&record, &old).unwrap();
     assert_eq!(
-        restarted.steps,
-        [Step::RequireNoNull {
-            table: "product".into(),
-            column: "removed".into()
-        }]
+        steps(&nullable, &recorded(required.clone(), &eased), &required),
+        []
     );
-    assert_eq!(restarted.undeclared, ["product_note_key"]);
-    assert_eq!(change(&restarted.record, &new).unwrap().steps, []);
+    // A restore has brought back the earlier record, or the table from before the column.
+    let repair = |record: &Schema| {
+        plan(&complete(record), record, &required, Occasion::Repair)
+            .unwrap()
+            .needed
+    };
+    assert_eq!(sql(&repair(&optional)), [""; 0]);
+    assert_eq!(recorded(optional.clone(), &repair(&optional)), required);
+    let without = product(&json!([]), &json!([]));
+    assert_eq!(
+        sql(&repair(&without)),
+        ["alter table \"product\" add column \"note\" text"]
+    );
+    assert_eq!(recorded(without.clone(), &repair(&without)), required);
+}
+
+#[test]
+fn a_lost_record_is_written_again_without_a_change_of_the_rows() {
+    let declared = Schema::of(&fixture::model());
+    let adoption = steps(&complete(&declared), &Schema::default(), &declared);
+    assert!(
+        sql(&adoption)
+            .iter()
+            .all(|statement| statement.contains(" set default ")),
+        "{adoption:?}"
+    );
+    assert_eq!(recorded(Schema::default(), &adoption), declared);
+}
+
+#[test]
+fn a_type_that_was_changed_by_hand_counts_as_it_is() {
+    let stock = |kind: &str| product(&json!([{"name": "stock", "type": kind}]), &json!([]));
+    let (text, int) = (stock("Text"), stock("Int"));
+    assert_eq!(
+        recorded(text.clone(), &steps(&complete(&int), &text, &int)),
+        int
+    );
+    let mut catalogue = complete(&text);
+    columns(&mut catalogue, "product")
+        .get_mut("stock")
+        .unwrap()
+        .type_name = "varchar".to_owned();
+    assert_eq!(steps(&catalogue, &text, &text), []);
+    assert!(catalogue.can_answer(&text) && !catalogue.can_answer(&int));
+    columns(&mut catalogue, "product").remove("version");
+    assert_eq!(
+        plan(&catalogue, &text, &text, Occasion::Repair).unwrap_err(),
+        ["table `product` lacks the column `version` of type bigint: add it again"]
+    );
 }
 
 #[test]
@@ -141,21 +236,21 @@ fn unsupported_changes_are_rejected_with_the_reason() {
     let before = schema(json!([
         {"name": "Product", "fields": [{"name": "stock", "type": "Int"}],
          "relations": [{"name": "supplier", "to": "Supplier"}],
-         "indexes": [{"name": "stock", "fields": ["stock"]}]},
+         "indexes": [{"name": "stock", "fields": ["stock"], "kind": "Unique"}]},
         {"name": "Supplier"},
     ]));
     let after = schema(json!([
         {"name": "Product", "fields": [{"name": "stock", "type": "Text", "maxLength": 40}],
          "relations": [{"name": "supplier", "to": "Product"}],
-         "indexes": [{"name": "stock", "fields": ["stock", "supplier"]}]},
+         "indexes": [{"name": "stock", "fields": ["stock", "supplier"], "kind": "Unique"}]},
         {"name": "Supplier"},
     ]));
     assert_eq!(
         errors(&before, &after),
         [
-            "column `stock` of table `product` is bigint and cannot become text: declare a new field",
-            "column `supplier_id` of table `product` refers to supplier and cannot refer to product: declare a new relation",
-            "index `product_stock_idx` of table `product` exists with other fields: give the declared index another name",
+            "column `stock` of table `product` is bigint and cannot become text: set another `column`",
+            "column `supplier_id` of table `product` refers to supplier and cannot refer to product: set another `column`",
+            "index `product_stock_key` of table `product` exists with other fields: give the declared index another name",
         ]
     );
 }
@@ -171,7 +266,6 @@ fn changes_of_a_table_with_rows_do_not_block_writes_for_long() {
          "relations": [{"name": "supplier", "to": "Supplier", "optional": true}],
          "indexes": [
             {"name": "stock", "fields": ["stock"], "kind": "Unique"},
-            {"name": "supplier", "fields": ["supplier"]},
          ]},
         {"name": "Supplier"},
     ]));
@@ -182,8 +276,8 @@ fn changes_of_a_table_with_rows_do_not_block_writes_for_long() {
             "create unique index concurrently \"product_stock_key\" on \"product\" (\"stock\")",
             "alter table \"product\" add column \"supplier_id\" uuid",
             "alter table \"product\" add constraint \"product_supplier_id_fkey\" foreign key (\"supplier_id\") references \"supplier\" (\"id\") not valid",
+            "create index concurrently \"product_supplier_id_ref\" on \"product\" (\"supplier_id\")",
             "alter table \"product\" validate constraint \"product_supplier_id_fkey\"",
-            "create index concurrently \"product_supplier_idx\" on \"product\" (\"supplier_id\")",
         ]
     );
 }
@@ -191,42 +285,40 @@ fn changes_of_a_table_with_rows_do_not_block_writes_for_long() {
 #[test]
 fn an_interrupted_migration_is_completed() {
     let declared = Schema::of(&fixture::model());
-    let mut existing = complete(&declared);
-    existing.indexes.insert("product_price_idx".into(), false);
-    existing.indexes.remove("product_sku_key");
-    existing
+    let mut catalogue = complete(&declared);
+    catalogue.indexes.remove("shipment_secret_id_ref");
+    catalogue.indexes.remove("product_sku_key");
+    catalogue
         .references
-        .insert("shipment_product_id_fkey".into(), false);
-    existing.references.remove("shipment_secret_id_fkey");
-    let migration = plan(&declared, &existing, &declared).unwrap();
-    let statements: Vec<_> = migration.steps.iter().map(Step::sql).collect();
+        .retain(|key| key.name != "shipment_secret_id_fkey");
+    catalogue.references[0].is_validated = false;
+    let completion = steps(&catalogue, &declared, &declared);
     assert_eq!(
-        statements,
+        sql(&completion),
         [
             "create unique index concurrently \"product_sku_key\" on \"product\" (\"sku\")",
-            "alter table \"shipment\" validate constraint \"shipment_product_id_fkey\"",
             "alter table \"shipment\" add constraint \"shipment_secret_id_fkey\" foreign key (\"secret_id\") references \"secret\" (\"id\") not valid",
+            "create index concurrently \"shipment_secret_id_ref\" on \"shipment\" (\"secret_id\")",
+            "alter table \"shipment\" validate constraint \"shipment_product_id_fkey\"",
             "alter table \"shipment\" validate constraint \"shipment_secret_id_fkey\"",
-            "create index concurrently \"product_price_idx\" on \"product\" (\"price\")",
         ]
     );
-    assert_eq!(migration.record, declared);
+    assert_eq!(recorded(declared.clone(), &completion), declared);
 }
 
 #[test]
-fn an_index_that_the_api_did_not_create_is_not_used() {
-    let before = product(&json!([{"name": "stock", "type": "Int"}]), &json!([]));
+fn a_unique_index_that_the_api_did_not_create_is_not_used() {
+    let fields = json!([{"name": "stock", "type": "Int"}]);
+    let before = product(&fields, &json!([]));
     let after = product(
-        &json!([{"name": "stock", "type": "Int"}]),
-        &json!([{"name": "stock", "fields": ["stock"]}]),
+        &fields,
+        &json!([{"name": "stock", "fields": ["stock"], "kind": "Unique"}]),
     );
-    let mut existing = complete(&before);
-    existing.indexes.insert("product_stock_idx".into(), true);
     assert_eq!(
-        plan(&before, &existing, &after).unwrap_err(),
-        [Unsupported(
-            "index `product_stock_idx` exists but was not created by this API: drop it or give the declared index another name".into()
-        )]
+        plan(&complete(&after), &before, &after, Occasion::Start).unwrap_err(),
+        [
+            "index `product_stock_key` exists but was not created by this API: drop it or give the declared index another name"
+        ]
     );
 }
 
@@ -241,16 +333,12 @@ fn an_index_over_whole_texts_gets_a_successor_over_prefixes() {
         "indexes": {"product_name_key": {"columns": ["name"], "unique": true}},
     }}}))
     .unwrap();
-    let migration = change(&recorded, &declared).unwrap();
-    let statements: Vec<_> = migration.steps.iter().map(Step::sql).collect();
     assert_eq!(
-        statements,
+        statements(&recorded, &declared),
         [concat!(
             r#"create unique index concurrently "product_name_key_prefix" on "product" "#,
             r#"(left("name", 550), (case when char_length("name") > 550 "#,
             r#"then sha256(replace("name", E'\\', E'\\\\')::bytea) else '' end))"#
         )]
     );
-    assert_eq!(migration.undeclared, [""; 0]);
-    assert_eq!(change(&migration.record, &declared).unwrap().steps, []);
 }

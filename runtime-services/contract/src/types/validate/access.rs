@@ -70,13 +70,24 @@ fn condition(declared: &Condition, id: EntityId, model: &Model) -> Result<ModelC
     } = declared;
     let mut relations: Vec<String> = field.split('.').map(str::to_owned).collect();
     let field = relations.pop().unwrap_or_default();
-    let mut entity = model.entity(id);
+    let mut reached = id;
     for name in &relations {
-        let Some(Kind::Reference { to, .. }) = entity.column(name).map(|it| &it.kind) else {
-            return Err(format!("`{}` has no relation `{name}`", entity.name));
+        let entity = model.entity(reached);
+        reached = match (
+            entity.column(name).map(|column| &column.kind),
+            model.inverse(reached, name),
+        ) {
+            (Some(Kind::Reference { to, .. }), _) => *to,
+            (_, Some((other, _))) => other,
+            _ => {
+                return Err(format!(
+                    "`{}` has no relation or inverse `{name}`",
+                    entity.name
+                ));
+            }
         };
-        entity = model.entity(*to);
     }
+    let entity = model.entity(reached);
     let kind = match entity.column(&field) {
         Some(column) => &column.kind,
         None if field == System::Id.name() => &Kind::Uuid,

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use super::{Ids, Problems};
 use crate::types::{
-    Column, Decimal, Field, FieldAccess, FieldType, Kind, Literal, PartOf, Relation, System, bound,
+    Column, Decimal, Field, FieldAccess, FieldType, Kind, Literal, PartOf, Relation, System, Type,
+    bound,
     name::{lower_first, snake},
 };
 
@@ -68,6 +69,7 @@ pub(super) fn of_relation(
 pub(super) fn of_parent(
     at: &str,
     part_of: &PartOf,
+    types: &[Type],
     ids: &Ids<'_>,
     problems: &mut Problems,
 ) -> Option<Column> {
@@ -81,7 +83,8 @@ pub(super) fn of_parent(
         to: *to,
         inverse: Some(part_of.inverse.clone()),
     };
-    let column = format!("{}_id", snake(&part_of.whole));
+    // Named after the table, so that the parts of a renamed type keep their column.
+    let column = format!("{}_id", types[to.index()].table());
     let name = lower_first(&part_of.whole);
     Some(required(name, column, kind, &FieldAccess::default()))
 }

@@ -1,0 +1,57 @@
+//! A revision of an API waits if it looks like a rename that would hide stored data.
+//!
+//! For example, `hidden` becomes `isHidden`: all objects would get the default, and drafts would be public. Only the
+//! user knows whether a new column is meant, and says so with `column`, `table` or `schema`.
+
+use orlop_contract::{
+    api::ApiConfig,
+    types::changes::{self, Effect},
+};
+
+use super::{build, validate::ValidatedService};
+use crate::{
+    Invalid, Observed,
+    kube::{labels, metadata::annotation},
+    program::{revision::Revision, revision_template::Template},
+};
+
+pub(super) fn refusal(service: &ValidatedService, observed: &Observed) -> Option<Invalid> {
+    let api = service.spec.api.as_ref()?;
+    let active = Revision::parse(service.record.active_revision.as_deref()?)
+        .filter(|active| *active != service.revision)?;
+    let active = stored_config(&build::revision_name(&service.name, &active), observed)?;
+    let schema = api.schema(&service.component);
+    let refusal = if schema == active.schema {
+        let mut changes = changes::between(&active.types, &api.types).into_iter();
+        changes.find_map(|change| match change.effect {
+            Effect::Ambiguous(path) => {
+                Some(Invalid::new(format!("spec.api.{path}"), change.description))
+            }
+            _ => None,
+        })?
+    } else {
+        let message = format!(
+            "must be set: `{}` keeps the tables of the API, and `{schema}` starts with other ones",
+            active.schema
+        );
+        api.schema
+            .is_none()
+            .then(|| Invalid::new("spec.api.schema", message))?
+    };
+    // Types that were released before need no new answer, for example when a commit is reverted.
+    let names = observed
+        .controller_revisions()
+        .filter_map(|stored| stored.metadata.name.as_deref());
+    let mut earlier = names.filter_map(|name| stored_config(name, observed));
+    (!earlier.any(|config| config.schema == schema && config.types == api.types)).then_some(refusal)
+}
+
+/// The configuration of the revision with this name. `None` if it is no API.
+fn stored_config(name: &str, observed: &Observed) -> Option<ApiConfig> {
+    let template = Template::kept(name, observed).or_else(|| Template::running(name, observed))?;
+    serde_json::from_str(annotation(
+        template.pod.metadata.as_ref()?,
+        labels::API_CONFIG,
+    )?)
+    .ok()
+}

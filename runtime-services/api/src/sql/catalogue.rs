@@ -1,0 +1,126 @@
+//! What PostgreSQL's own catalogue says about the schema of an API.
+//!
+//! It is the truth about the tables. The API's record can be older or newer, for example after a
+//! column was dropped by hand.
+
+use std::collections::BTreeMap;
+
+use orlop_contract::types::{ColumnType, System};
+use serde::Deserialize;
+
+use super::schema::Schema;
+
+/// Returns a [`Catalogue`] as JSON. The parameter is the name of the schema. It locks no table, so it
+/// also answers while one is changed.
+pub(crate) const SELECT: &str = "
+with relations as (
+    select c.oid, relname, relkind from pg_class c join pg_namespace n on n.oid = relnamespace
+    where nspname = $1
+)
+select json_strip_nulls(json_build_object(
+    'tables', (select json_object_agg(relname, coalesce((
+            select json_object_agg(attname, json_build_object('type', coalesce(base.typname, own.typname),
+                'nullable', not attnotnull, 'hasDefault', atthasdef))
+            from pg_attribute join pg_type own on own.oid = atttypid
+            left join pg_type base on base.oid = own.typbasetype
+            where attrelid = relations.oid and attnum > 0 and not attisdropped), '{}'))
+        from relations where relkind in ('r', 'p', 'v', 'f')),
+    'indexes', (select json_object_agg(i.relname, t.relname) from pg_index
+        join relations i on i.oid = indexrelid join relations t on t.oid = indrelid where indisvalid),
+    'references', (select json_agg(json_build_object('name', conname, 'table', t.relname,
+            'to', target.relname, 'isValidated', convalidated) order by pg_constraint.oid)
+        from pg_constraint join relations t on t.oid = conrelid
+        join pg_class target on target.oid = confrelid where contype = 'f')
+))::text";
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+pub(crate) struct Catalogue {
+    /// The columns of each table.
+    pub(crate) tables: BTreeMap<String, Columns>,
+    /// The table of each index. An index whose construction has not ended is left out.
+    pub(crate) indexes: BTreeMap<String, String>,
+    pub(crate) references: Vec<Reference>,
+}
+
+pub(crate) type Columns = BTreeMap<String, StoredColumn>;
+
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct StoredColumn {
+    /// Name in `pg_type`, such as `int8`. A domain has that of its base type.
+    #[serde(rename = "type")]
+    pub(crate) type_name: String,
+    pub(crate) nullable: bool,
+    pub(crate) has_default: bool,
+}
+
+/// Foreign key.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Reference {
+    pub(crate) name: String,
+    pub(crate) table: String,
+    pub(crate) to: String,
+    /// False while rows from before its creation may refer to nothing.
+    pub(crate) is_validated: bool,
+}
+
+impl Catalogue {
+    /// Whether all tables and columns exist that the statements for the declared types use.
+    pub(crate) fn can_answer(&self, declared: &Schema) -> bool {
+        declared.tables.iter().all(|(name, table)| {
+            self.tables.get(name).is_some_and(|stored| {
+                let mut columns = table.columns.iter();
+                missing_system_column(stored).is_none()
+                    && columns.all(|(name, column)| has(stored, name, column.kind))
+            })
+        })
+    }
+
+    pub(super) fn reference(&self, table: &str, name: &str) -> Option<&Reference> {
+        let mut references = self.references.iter();
+        references.find(|key| key.table == table && key.name == name)
+    }
+
+    /// Whether a dump is being loaded. `pg_restore` creates all primary keys after it has loaded all
+    /// rows, and a foreign key that the API added before would make it fail.
+    pub(crate) fn is_being_loaded(&self) -> bool {
+        let has_primary_key = self
+            .indexes
+            .values()
+            .any(|table| table == "orlop_catalogue");
+        self.tables.contains_key("orlop_catalogue") && !has_primary_key
+    }
+}
+
+/// One of the columns that all tables of an API have, if this table lacks it.
+pub(super) fn missing_system_column(stored: &Columns) -> Option<System> {
+    let mut all = System::ALL.into_iter();
+    all.find(|system| !has(stored, system.column(), system.kind().column_type()))
+}
+
+fn has(stored: &Columns, name: &str, declared: ColumnType) -> bool {
+    stored
+        .get(name)
+        .is_some_and(|column| column.holds(declared))
+}
+
+impl StoredColumn {
+    /// Whether the API can read and write values of the declared type here.
+    pub(super) fn holds(&self, declared: ColumnType) -> bool {
+        let type_name = self.sql_type();
+        type_name == declared.as_str()
+            || declared == ColumnType::Text && ["varchar", "bpchar", "citext"].contains(&type_name)
+    }
+
+    /// The name of the type as people write it.
+    pub(super) fn sql_type(&self) -> &str {
+        match self.type_name.as_str() {
+            "int8" => "bigint",
+            "int4" => "integer",
+            "bool" => "boolean",
+            other => other,
+        }
+    }
+}

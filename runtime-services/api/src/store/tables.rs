@@ -1,0 +1,175 @@
+//! Keeps the tables fit for the declared types, from the start of a process to its end.
+//!
+//! Tables also change under a running process: a restore goes back to before a field existed, or
+//! somebody drops a column by hand. So the process reads PostgreSQL's catalogue every two seconds. It
+//! is not ready while it cannot answer, and it migrates again when the tables have come to rest. If
+//! the data does not allow its types, it ends as a new process would, so that the status names the cause.
+
+use std::{convert::Infallible, error::Error, sync::Arc, time::Duration};
+
+use deadpool_postgres::{ClientWrapper, Pool};
+use orlop_contract::{api::ApiConfig, types::Model};
+use tokio::{
+    sync::Notify,
+    time::{sleep, timeout},
+};
+
+use super::{
+    migrate::{MigrateError, migrate, read_catalogue, session_for_lock},
+    revisions::Revision,
+};
+use crate::sql::{catalogue::Catalogue, migration::Occasion, schema::Schema};
+
+/// Time between two readings of the catalogue. The kubelet asks for readiness just as often.
+const INTERVAL: Duration = Duration::from_secs(2);
+/// Time after which a session that does not answer is replaced.
+const ANSWER_MAX: Duration = Duration::from_secs(20);
+/// Pause between two attempts at the start, which doubles from the first value to the second.
+const PAUSE: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(3));
+
+#[derive(Debug)]
+pub(crate) struct Tables {
+    pool: Pool,
+    settings: ApiConfig,
+    declared: Schema,
+    pub(crate) revision: Arc<Revision>,
+}
+
+/// The session that reads the catalogue and holds the lock of the revision.
+#[derive(Debug, Default)]
+pub(crate) struct Watch {
+    session: Option<ClientWrapper>,
+    /// Number of sessions so far. Each may lead to other data, such as that of a restore.
+    sessions: u64,
+}
+
+impl Tables {
+    pub(crate) fn new(pool: Pool, settings: &ApiConfig, model: &Model) -> serde_json::Result<Self> {
+        let declared = Schema::of(model);
+        Ok(Self {
+            pool,
+            settings: settings.clone(),
+            revision: Arc::new(Revision::new(&settings.schema, &declared)?),
+            declared,
+        })
+    }
+
+    /// Migrates, and repeats this while the database is not available or its tables are in use. Returns
+    /// the record of the tables.
+    ///
+    /// # Errors
+    /// If the tables cannot be changed as declared.
+    pub(crate) async fn prepare(&self, watch: &mut Watch) -> Result<Schema, MigrateError> {
+        let mut pause = PAUSE.0;
+        loop {
+            let attempt = async {
+                // The revision is announced first, so that nobody drops what it is about to create.
+                self.look(watch).await?;
+                let record =
+                    migrate(&self.pool, &self.settings, &self.declared, Occasion::Start).await?;
+                // A new schema had no table for the announcement.
+                self.look(watch).await?;
+                Ok::<_, MigrateError>(record)
+            };
+            match attempt.await {
+                Err(error) if error.is_transient() => {
+                    let error = &error as &dyn Error;
+                    tracing::warn!(error, "the tables are not ready; trying again");
+                }
+                result => return result,
+            }
+            sleep(pause).await;
+            pause = (pause * 2).min(PAUSE.1);
+        }
+    }
+
+    /// Repairs the tables until their data does not allow that, and returns the refusal. `can_answer`
+    /// gets the result of each reading. It is not called while the database is away, because requests
+    /// then wait for a failover or get answers from the cache.
+    pub(crate) async fn maintain(&self, watch: Watch, can_answer: impl Fn(bool)) -> MigrateError {
+        let changed = Notify::new();
+        // The readings go on during a repair, which can take hours for an index.
+        tokio::select! {
+            never = self.notice_changes(watch, can_answer, &changed) => match never {},
+            refusal = self.repair(&changed) => refusal,
+        }
+    }
+
+    async fn notice_changes(
+        &self,
+        mut watch: Watch,
+        can_answer: impl Fn(bool),
+        changed: &Notify,
+    ) -> Infallible {
+        let (mut previous, mut repaired, mut is_failing) = (None, None, false);
+        loop {
+            sleep(INTERVAL).await;
+            let catalogue = match self.look(&mut watch).await {
+                Ok(catalogue) => catalogue,
+                Err(error) => {
+                    // Logged once for each outage.
+                    if !std::mem::replace(&mut is_failing, true) {
+                        let error = &error as &dyn Error;
+                        tracing::warn!(error, "failed to read the catalogue; trying again");
+                    }
+                    continue;
+                }
+            };
+            is_failing = false;
+            let is_loaded = !catalogue.is_being_loaded();
+            can_answer(is_loaded && catalogue.can_answer(&self.declared));
+            let seen = Some((watch.sessions, catalogue));
+            // Whoever changes the tables with several statements can finish first.
+            if is_loaded && seen == previous && seen != repaired {
+                repaired.clone_from(&seen);
+                changed.notify_one();
+            }
+            previous = seen;
+        }
+    }
+
+    async fn repair(&self, changed: &Notify) -> MigrateError {
+        loop {
+            changed.notified().await;
+            match migrate(&self.pool, &self.settings, &self.declared, Occasion::Repair).await {
+                Ok(_) => {}
+                Err(refusal @ MigrateError::Refused(_)) => return refusal,
+                Err(error) => {
+                    tracing::warn!(
+                        error = &error as &dyn Error,
+                        "failed to repair the tables; trying again"
+                    );
+                    sleep(PAUSE.1).await;
+                    changed.notify_one();
+                }
+            }
+        }
+    }
+
+    /// Reads the catalogue, and sees to it that the revision is announced.
+    async fn look(&self, watch: &mut Watch) -> Result<Catalogue, MigrateError> {
+        let look = async {
+            let session = match watch.session.take().filter(|session| !session.is_closed()) {
+                Some(session) => session,
+                None => self.connect(&mut watch.sessions).await?,
+            };
+            let session = watch.session.insert(session);
+            let catalogue = read_catalogue(session, &self.settings.schema).await?;
+            if catalogue.tables.contains_key("orlop_revisions") && !catalogue.is_being_loaded() {
+                self.revision.announce(session).await?;
+            }
+            Ok(catalogue)
+        };
+        timeout(ANSWER_MAX, look).await.unwrap_or_else(|elapsed| {
+            watch.session = None;
+            Err(MigrateError::Unavailable(Box::new(elapsed)))
+        })
+    }
+
+    async fn connect(&self, sessions: &mut u64) -> Result<ClientWrapper, MigrateError> {
+        let session = session_for_lock(&self.pool).await?;
+        self.revision.lock(&session, *sessions > 0).await?;
+        *sessions += 1;
+        Ok(session)
+    }
+}
