@@ -17,6 +17,7 @@ mod namespace;
 mod others;
 mod read;
 mod renames;
+mod state;
 mod tables;
 #[cfg(test)]
 mod tests;

@@ -2,13 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use k8s_openapi::api::core::v1::PodTemplateSpec;
 use orlop_crds::{
     CommonStatus, Reason,
     release::{CheckTime, PromoteMode, ReleasePhase},
 };
-use orlop_plan::{Kind, Object, ObjectName, labels, owners, revision_fields};
-use serde_json::{Map, Value, json};
+use orlop_plan::{Kind, Object, ObjectName, labels, revision_fields};
+use serde_json::{Value, json};
 
 use super::{
     broker, cache,
@@ -16,9 +15,11 @@ use super::{
     document::{Change, Check, Component, Data, Gate, ObjectWrites, Operation, Release, Replicas},
     environment, fields,
     forecast::{self, Forecasts, Progress},
-    namespace::{self, BACKUP_SERVER, EDGE, JOB, Namespace, label},
+    namespace::{self, JOB, Namespace, label},
     read::UNREAD,
-    renames, tables,
+    renames,
+    state::{Id, State, pod_template},
+    tables::Tables,
 };
 use crate::manifest::LAST_APPLIED;
 
@@ -77,96 +78,6 @@ fn add(components: &mut Vec<Component>, mut component: Component) {
         component.warnings.push(warning);
     }
     components.push(component);
-}
-
-/// Identity of a component.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Id {
-    name: String,
-    kind: &'static str,
-    /// The object whose passes write the component's objects.
-    owner: ObjectName,
-}
-
-impl Id {
-    /// The component to which an object belongs. A NetworkPolicy belongs to none.
-    fn of(object: &Object) -> Option<Self> {
-        if object.kind() == Kind::NetworkPolicy {
-            return None;
-        }
-        let is_own = object.kind().is_own();
-        let owner = if is_own {
-            object.name()
-        } else {
-            owners::names(object.metadata()).next()?
-        };
-        let is_part = !is_own && owner.kind == Kind::AppPlatform;
-        let Some(component) = label(object, labels::NAME).filter(|_| is_part) else {
-            let (name, kind) = (owner.name.clone(), owner.kind.as_str());
-            return Some(Self { name, kind, owner });
-        };
-        Some(Self {
-            name: format!("{}-{component}", owner.name),
-            kind: namespace::kind_of(component),
-            owner,
-        })
-    }
-}
-
-/// The objects of one component at one time.
-struct State<'a>(BTreeMap<&'a ObjectName, &'a Object>);
-
-impl<'a> State<'a> {
-    fn of(id: &Id, namespace: &'a Namespace) -> Self {
-        let objects = namespace.objects.iter();
-        let own = objects.filter(|(_, it)| Id::of(it).as_ref() == Some(id));
-        Self(own.collect())
-    }
-
-    /// Its object of Orlop.
-    fn object(&self) -> Option<&'a Object> {
-        self.0.values().copied().find(|it| it.kind().is_own())
-    }
-
-    /// Claims and credentials can outlive a component.
-    fn exists(&self, id: &Id) -> bool {
-        if matches!(id.kind, BACKUP_SERVER | EDGE | JOB) {
-            let mut names = self.0.keys();
-            names.any(|it| it.kind != Kind::PersistentVolumeClaim)
-        } else {
-            self.object().is_some()
-        }
-    }
-
-    fn active_revision(&self) -> Option<&'a str> {
-        forecast::record(self.object()?)?.active_revision.as_deref()
-    }
-
-    /// The revision that serves after the release in progress.
-    fn last_revision(&self) -> Option<&'a str> {
-        let release = forecast::record(self.object()?)?.release.as_ref();
-        release.map(|it| &*it.to).or(self.active_revision())
-    }
-
-    /// For each ConfigMap and Secret that a revision reads, the name of its copy. The name changes
-    /// with the values.
-    fn copies(&self, revision: Option<&str>) -> Map<String, Value> {
-        let copies = self.0.values().find_map(|object| match object {
-            Object::ControllerRevision(it) if label(object, labels::REVISION) == revision => {
-                it.data.as_ref()?.0["configuration"]["copies"].as_object()
-            }
-            _ => None,
-        });
-        copies.cloned().unwrap_or_default()
-    }
-
-    /// Replicas of the active revision, or of all workloads of a kind without revisions.
-    fn replicas(&self) -> i32 {
-        let active = self.active_revision();
-        let objects = self.0.values();
-        let serving = objects.filter(|it| label(it, labels::REVISION) == active);
-        serving.filter_map(|it| namespace::replicas(it)).sum()
-    }
 }
 
 struct Comparison<'a> {
@@ -302,9 +213,17 @@ impl Comparison<'_> {
         [
             database::notes(before, after, nodes, self.observed),
             of_broker,
-            tables::notes(before, after),
+            self.tables().notes(),
         ]
         .concat()
+    }
+
+    fn tables(&self) -> Tables {
+        Tables::new(
+            self.before.active_api(),
+            self.before.object(),
+            self.after.object(),
+        )
     }
 
     fn replicas(&self) -> Option<Replicas> {
@@ -447,7 +366,7 @@ impl Comparison<'_> {
         let forecast = &self.forecasts.with.namespace;
         warnings.extend(broker::new_group(object, self.observed, forecast));
         warnings.extend(renames::warnings(self.before.object(), object));
-        warnings.extend(tables::warnings(self.before.object(), Some(object)));
+        warnings.extend(self.tables().warnings());
         warnings.extend(cache::less_memory(self.before.object(), object));
         let cause = object.status().and_then(CommonStatus::cause);
         let cause = cause.filter(|cause| CERTAIN.contains(&cause.reason));
@@ -463,14 +382,6 @@ impl Comparison<'_> {
             warnings.extend(missing.map(|name| format!("{name} does not exist")));
         }
         warnings
-    }
-}
-
-fn pod_template(object: &Object) -> Option<&PodTemplateSpec> {
-    match object {
-        Object::Deployment(it) => Some(&it.spec.as_ref()?.template),
-        Object::StatefulSet(it) => Some(&it.spec.as_ref()?.template),
-        _ => None,
     }
 }
 

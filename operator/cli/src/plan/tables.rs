@@ -1,54 +1,71 @@
 //! What a change of an API does to its tables. The database is not read, so this follows from the specs alone.
+//!
+//! The new spec is compared with the active revision, and not with the stored spec, which may have been refused.
 
-use orlop_contract::types::changes::{self, Change, Effect};
+use orlop_contract::{
+    api::ApiConfig,
+    types::changes::{self, Change, Effect},
+};
 use orlop_crds::Api;
 use orlop_plan::{Object, labels};
 
 use super::namespace::label;
 
-/// The changes after which all data stays visible.
-pub(super) fn notes(before: Option<&Object>, after: Option<&Object>) -> Vec<String> {
-    let changes = between(before, after).into_iter();
-    let harmless = changes.filter(|change| change.effect == Effect::Harmless);
-    harmless.map(|change| change.description).collect()
-}
+pub(super) struct Tables(Vec<Change>);
 
-/// The changes that hide data, or that the API may refuse. The operator itself reports those that look like a rename.
-pub(super) fn warnings(before: Option<&Object>, after: Option<&Object>) -> Vec<String> {
-    let changes = between(before, after).into_iter();
-    let risky =
-        changes.filter(|change| matches!(change.effect, Effect::Hides | Effect::MayBeRefused));
-    risky.map(|change| change.description).collect()
-}
-
-fn between(before: Option<&Object>, after: Option<&Object>) -> Vec<Change> {
-    let Some((old, schema)) = before.and_then(api_and_schema) else {
-        return Vec::new();
-    };
-    let place = format!(
-        "the tables in schema `{schema}` of '{}' keep their rows",
-        old.database
-    );
-    let (effect, description) = match after.and_then(api_and_schema) {
-        Some((new, new_schema)) if new.database == old.database && new_schema == schema => {
-            return changes::between(&old.types, &new.types);
-        }
-        Some((new, new_schema)) => (
-            Effect::Hides,
-            format!(
-                "{place}, which are not copied to schema `{new_schema}` of '{}'",
-                new.database
+impl Tables {
+    /// `active`: the configuration of the revision that serves. `None` for other components than APIs.
+    pub(super) fn new(
+        active: Option<ApiConfig>,
+        before: Option<&Object>,
+        after: Option<&Object>,
+    ) -> Self {
+        let (Some(active), Some((old, _))) = (active, before.and_then(api_and_schema)) else {
+            return Self(Vec::new());
+        };
+        let kept = format!(
+            "the tables in schema `{}` of '{}' keep their rows",
+            active.schema, old.database
+        );
+        let (effect, description) = match after.and_then(api_and_schema) {
+            Some((new, schema)) if new.database == old.database && schema == active.schema => {
+                return Self(changes::between(&active.types, &new.types));
+            }
+            Some((new, schema)) => (
+                Effect::Hides,
+                format!(
+                    "{kept}, which are not copied to schema `{schema}` of '{}'",
+                    new.database
+                ),
             ),
-        ),
-        None => (
-            Effect::Harmless,
-            format!("{place} while that database exists"),
-        ),
-    };
-    vec![Change {
-        effect,
-        description,
-    }]
+            None => (
+                Effect::Harmless,
+                format!("{kept} while that database exists"),
+            ),
+        };
+        Self(vec![Change {
+            effect,
+            description,
+        }])
+    }
+
+    /// The changes after which all data stays visible.
+    pub(super) fn notes(&self) -> Vec<String> {
+        self.described(&[Effect::Harmless])
+    }
+
+    /// The changes that hide data, or that the API may refuse. The operator itself reports those that look like a rename.
+    pub(super) fn warnings(&self) -> Vec<String> {
+        self.described(&[Effect::Hides, Effect::MayBeRefused])
+    }
+
+    fn described(&self, effects: &[Effect]) -> Vec<String> {
+        let changes = self
+            .0
+            .iter()
+            .filter(|change| effects.contains(&change.effect));
+        changes.map(|change| change.description.clone()).collect()
+    }
 }
 
 fn api_and_schema(object: &Object) -> Option<(&Api, String)> {

@@ -36,6 +36,10 @@ create table if not exists orlop_catalogue (
 const BUILD_MILLIS: u128 = Duration::from_hours(4).as_millis();
 /// Maximum time that a statement waits for a table. Other statements on the table wait behind it.
 const TABLE_LOCK_MILLIS: u128 = Duration::from_secs(1).as_millis();
+/// Attempts to get the lock of the migration, and the pause between them. A process that needs no step
+/// starts without the lock after these two seconds.
+const LOCK_ATTEMPTS: u32 = 20;
+const LOCK_PAUSE: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Error)]
 pub(crate) enum MigrateError {
@@ -49,6 +53,8 @@ pub(crate) enum MigrateError {
     },
     #[error("another process is changing the tables")]
     Locked,
+    #[error("a dump is being loaded: the table `orlop_catalogue` has no primary key yet")]
+    Loading,
     #[error("the database is not available")]
     Unavailable(#[source] Box<dyn Error + Send + Sync>),
     /// Permanent, because the URL is read only at the start.
@@ -61,7 +67,7 @@ pub(crate) enum MigrateError {
 impl MigrateError {
     /// Whether another attempt may succeed.
     pub(super) fn is_transient(&self) -> bool {
-        matches!(self, Self::Unavailable(_) | Self::Locked)
+        matches!(self, Self::Unavailable(_) | Self::Locked | Self::Loading)
     }
 }
 
@@ -147,9 +153,18 @@ pub(super) async fn migrate(
 async fn lock(pool: &Pool, schema: &str) -> Result<Option<ClientWrapper>, MigrateError> {
     let client = session_for_lock(pool).await?;
     let lock = "select pg_try_advisory_lock(hashtextextended('orlop_migration_steps ' || $1, 0))";
-    let rows = client.query_typed(lock, &[(&schema, Type::TEXT)]).await?;
-    let is_locked: Option<bool> = rows.first().map(|row| row.try_get(0)).transpose()?;
-    Ok((is_locked == Some(true)).then_some(client))
+    // Most holders only find that nothing is to do, which takes milliseconds.
+    for _ in 0..LOCK_ATTEMPTS {
+        if client
+            .query_typed_one(lock, &[(&schema, Type::TEXT)])
+            .await?
+            .try_get(0)?
+        {
+            return Ok(Some(client));
+        }
+        tokio::time::sleep(LOCK_PAUSE).await;
+    }
+    Ok(None)
 }
 
 /// A session outside of the pool, which ends and releases its locks when it is dropped.

@@ -107,20 +107,23 @@ impl Tables {
             let catalogue = match self.look(&mut watch).await {
                 Ok(catalogue) => catalogue,
                 Err(error) => {
+                    if matches!(error, MigrateError::Loading) {
+                        can_answer(false);
+                    }
+                    previous = None;
                     // Logged once for each outage.
                     if !std::mem::replace(&mut is_failing, true) {
                         let error = &error as &dyn Error;
-                        tracing::warn!(error, "failed to read the catalogue; trying again");
+                        tracing::warn!(error, "failed to check the tables; trying again");
                     }
                     continue;
                 }
             };
             is_failing = false;
-            let is_loaded = !catalogue.is_being_loaded();
-            can_answer(is_loaded && catalogue.can_answer(&self.declared));
+            can_answer(catalogue.can_answer(&self.declared));
             let seen = Some((watch.sessions, catalogue));
             // Whoever changes the tables with several statements can finish first.
-            if is_loaded && seen == previous && seen != repaired {
+            if seen == previous && seen != repaired {
                 repaired.clone_from(&seen);
                 changed.notify_one();
             }
@@ -155,7 +158,10 @@ impl Tables {
             };
             let session = watch.session.insert(session);
             let catalogue = read_catalogue(session, &self.settings.schema).await?;
-            if catalogue.tables.contains_key("orlop_revisions") && !catalogue.is_being_loaded() {
+            if catalogue.is_being_loaded() {
+                return Err(MigrateError::Loading);
+            }
+            if catalogue.tables.contains_key("orlop_revisions") {
                 self.revision.announce(session).await?;
             }
             Ok(catalogue)

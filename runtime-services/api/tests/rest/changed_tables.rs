@@ -116,6 +116,17 @@ async fn an_api_is_not_ready_without_its_columns_and_ends_if_it_cannot_get_them(
     delay.commit().await.unwrap();
     until_status(&server, 200, 200).await;
 
+    // As in the middle of `pg_restore`, which must not meet tables or keys that the API has made.
+    let loading = "alter table orlop_catalogue drop constraint orlop_catalogue_pkey";
+    execute(&postgres, loading).await;
+    until_status(&server, 503, 200).await;
+    execute(
+        &postgres,
+        "alter table orlop_catalogue add primary key (only_row)",
+    )
+    .await;
+    until_status(&server, 200, 200).await;
+
     execute(&postgres, "alter table note alter column stars type text").await;
     let error = server.error().await;
     assert!(

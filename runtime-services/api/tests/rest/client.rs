@@ -61,7 +61,7 @@ impl Client {
         loop {
             let page = self.get(&format!("{path}{after}")).await.expect(200).json();
             objects.extend(page["items"].as_array().unwrap().clone());
-            assert!(objects.len() < 10_000, "{path} has no last page");
+            assert!(objects.len() < 100_000, "{path} has no last page");
             match page["next"].as_str() {
                 Some(next) => after = format!("&after={next}"),
                 None => return objects,

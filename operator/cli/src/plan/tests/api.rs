@@ -48,10 +48,7 @@ fn a_rename_waits_until_the_manifest_says_where_the_data_is() {
                 question.contains(&format!("{setting}` must be set")),
                 "{question}"
             );
-            assert!(
-                question.contains(&format!("`{old}` keeps its")),
-                "{question}"
-            );
+            assert!(question.contains(&format!("`{old}` keeps")), "{question}");
         };
         is_held(&namespace);
 
