@@ -335,7 +335,7 @@ spec:
       - {name: title, type: Text, maxLength: 40, default: a, optional: true, column: label, readRoles: [staff], writeRoles: [staff], setFrom: {claim: sub}}
       - {name: length, type: Int, min: "1", max: "100"}
       - {name: state, type: Enum, values: [open, paid]}
-      relations: [{name: owner, to: Customer, inverse: orders, optional: true, column: owner_id, readRoles: [staff], writeRoles: [staff], setFrom: {claim: sub}}]
+      relations: [{name: owner, to: Customer, inverse: orders, optional: true, onDelete: Clear, column: owner_id, readRoles: [staff], writeRoles: [staff], setFrom: {claim: sub}}]
       indexes: [{name: title, fields: [title], kind: Unique}]
       cache: {class: order}
       access: [{name: all, roles: [anonymous], allow: [Read], where: [{field: owner, claim: sub}, {field: state, values: [open]}]}]

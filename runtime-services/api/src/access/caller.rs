@@ -26,6 +26,20 @@ impl Caller {
         Self(Some(Arc::new(identity)))
     }
 
+    /// The API itself, when it creates the first administrator.
+    pub(crate) fn server(roles: Vec<String>) -> Self {
+        Self::new(Identity {
+            roles,
+            ..Identity::default()
+        })
+    }
+
+    /// A token without a subject is refused, so no client looks like this.
+    pub(super) fn is_server(&self) -> bool {
+        self.identity()
+            .is_some_and(|identity| identity.subject.is_empty())
+    }
+
     pub(crate) fn identity(&self) -> Option<&Identity> {
         self.0.as_deref()
     }

@@ -182,26 +182,42 @@ impl Access<'_> {
         self.references(values.into_iter())
     }
 
-    /// Checks a value that the caller sends for a column, and returns it as it is stored.
-    ///
     /// # Errors
     /// If the caller cannot set the column.
-    pub(crate) fn sent(
+    pub(crate) fn check_write(self, entity: EntityId, column: &Column) -> Result<(), Rejection> {
+        let is_open = column.write_roles.is_empty() && column.set_from.is_none();
+        if is_open || self.caller.has_any(&column.write_roles) {
+            return Ok(());
+        }
+        Err(self.forbidden_column(entity, column))
+    }
+
+    /// Returns a value that the caller sends as it is stored. The address of a user is stored in lower
+    /// case, so that its unique index refuses one that differs only in its case.
+    ///
+    /// # Errors
+    /// If the address of a user is none, or could add recipients or headers to a mail.
+    pub(crate) fn stored(
         self,
         entity: EntityId,
         column: &Column,
         value: Value,
-    ) -> Result<Value, Rejection> {
-        let is_open = column.write_roles.is_empty() && column.set_from.is_none();
-        if !is_open && !self.caller.has_any(&column.write_roles) {
-            return Err(self.forbidden_column(entity, column));
+    ) -> Result<Value, String> {
+        let is_address = self.policy.users == Some(entity) && column.name == EMAIL_FIELD;
+        let address = match &value {
+            Value::Text(text) if is_address => text.trim().to_lowercase(),
+            _ => return Ok(value),
+        };
+        let is_special = |sign: char| sign.is_ascii_control() || r#" @<>(),;""#.contains(sign);
+        let is_part = |part: &str| !part.is_empty() && !part.contains(is_special);
+        let is_valid = address
+            .split_once('@')
+            .is_some_and(|(name, domain)| is_part(name) && is_part(domain));
+        // The first administrator may have a plain name, such as `admin`.
+        if is_valid || self.caller.is_server() {
+            return Ok(Value::Text(address));
         }
-        let is_login = self.policy.users == Some(entity) && column.name == EMAIL_FIELD;
-        Ok(match value {
-            // The unique index then refuses an address that differs only in its case.
-            Value::Text(text) if is_login => Value::Text(text.trim().to_lowercase()),
-            value => value,
-        })
+        Err("must be an email address such as me@example.com".to_owned())
     }
 
     /// Value of a column with `setFrom`, if the caller has a claim that fits.

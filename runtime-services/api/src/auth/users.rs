@@ -1,5 +1,7 @@
 //! The API's own users: sign-up, login, refresh and the change of a password.
 
+mod recovery;
+
 use std::{io, sync::Arc, time::Duration};
 
 use anyhow::{Context as _, anyhow};
@@ -19,7 +21,7 @@ use super::{
     token::Claims,
 };
 use crate::{
-    access::{Caller, Identity, Policy, Rows},
+    access::{Caller, Policy, Rows},
     config::Administrator,
     limits::Client,
     member,
@@ -27,7 +29,10 @@ use crate::{
     problem::Problem,
     request::{Fault, Rejection, body, etag, page::Page},
     selection::{Read, Returns, Selection},
-    store::{Creation, Store, StoreError, accounts::LoginLimits},
+    store::{
+        Creation, Store, StoreError,
+        accounts::{LoginLimits, NewPassword},
+    },
     value::Value,
 };
 
@@ -96,14 +101,16 @@ impl Users {
         new: &str,
         client: Client,
     ) -> Result<(), Problem> {
-        let own = caller
-            .identity()
-            .and_then(|it| Some((it.subject.parse().ok()?, it.session?)));
-        let (user, session): (Uuid, _) = own.ok_or_else(|| Problem::forbidden("passwords"))?;
+        let (user, session) = own_login(caller)?;
         check_password(new)?;
         self.verify(Some(user), &user.to_string(), current, client)
             .await?;
-        self.set_password(caller, user, new, Some(session)).await
+        let new = NewPassword {
+            kept_session: Some(session),
+            ..self.new_password(caller, user, new).await?
+        };
+        self.store().set_password(self.entity, &new).await?;
+        Ok(())
     }
 
     /// Lets an administrator set the password of a user, and ends all sessions of that user.
@@ -137,23 +144,36 @@ impl Users {
             let found = self.find(changeable).await?;
             found.ok_or_else(|| Problem::forbidden("passwords"))?;
         }
-        self.set_password(caller, user, new, None).await
+        let new = self.new_password(caller, user, new).await?;
+        self.store().set_password(self.entity, &new).await?;
+        Ok(())
     }
 
-    /// Ends all sessions of the user except `kept`.
-    async fn set_password(
+    async fn new_password(
         &self,
         caller: &Caller,
         user: Uuid,
-        new: &str,
-        kept: Option<Uuid>,
-    ) -> Result<(), Problem> {
-        let hash = self.passwords.hash(new).await?;
-        let checks = self.policy.of(caller).present_rights(self.entity);
-        let store = self.store();
-        Ok(store
-            .set_password(self.entity, user, &hash, kept, checks.as_slice())
-            .await?)
+        password: &str,
+    ) -> Result<NewPassword<'static>, Problem> {
+        let found = self
+            .find(Rows::unchecked(self.entity, Predicate::id(user)))
+            .await?;
+        let address = found
+            .as_ref()
+            .and_then(|(_, fields)| fields.get(EMAIL_FIELD)?.as_str());
+        let id = user.to_string();
+        Ok(NewPassword {
+            user,
+            hash: self.passwords.hash(password).await?,
+            kept_session: None,
+            token: None,
+            counters: address
+                .into_iter()
+                .chain([id.as_str()])
+                .map(counter_of)
+                .collect(),
+            checks: Vec::from_iter(self.policy.of(caller).present_rights(self.entity)),
+        })
     }
 
     /// Creates the first administrator if there is none. An existing user is never promoted, because
@@ -175,12 +195,11 @@ impl Users {
         }
         let Administrator { email, password } = values.context(FAILED)?;
         let columns = self.policy.model.entity(self.entity).columns.iter();
-        let writer = Caller::new(Identity {
-            roles: columns
+        let writer = Caller::server(
+            columns
                 .flat_map(|column| column.write_roles.clone())
                 .collect(),
-            ..Identity::default()
-        });
+        );
         let fields = json!({EMAIL_FIELD: email, ROLE_FIELD: ADMINISTRATOR_ROLE});
         // A Secret from a file often ends with a line break.
         let password = password.trim_end_matches(['\r', '\n']);
@@ -258,7 +277,7 @@ impl Users {
         password: &str,
         client: Client,
     ) -> Result<(Uuid, String), Problem> {
-        let name = etag::fingerprint(name.as_bytes());
+        let name = counter_of(name);
         let limits = LoginLimits {
             counters: vec![client.to_string(), format!("{client} {name}"), name],
             maxima: FAILURES_MAX.to_vec(),
@@ -307,18 +326,24 @@ impl Users {
     }
 
     async fn find_by(&self, field: &str, text: &str) -> Result<Option<(Uuid, Claims)>, Problem> {
+        self.find(self.with(field, text)).await
+    }
+
+    /// The users that have this value in a field.
+    fn with(&self, field: &str, text: &str) -> Rows {
         let member = member::named(self.policy.model.entity(self.entity), field);
         let filter = member.map_or(Predicate::FALSE, |member| {
             let values = Value::from_text(&member.kind, text).into_iter().collect();
             Predicate::one_of(member, values)
         });
-        self.find(Rows::unchecked(self.entity, filter)).await
+        Rows::unchecked(self.entity, filter)
     }
 
     /// Id and fields of the first of the rows.
     async fn find(&self, rows: Rows) -> Result<Option<(Uuid, Claims)>, Problem> {
-        let is_needed =
-            |name: &String| name == ROLE_FIELD || self.policy.user_claims.contains(name);
+        let is_needed = |name: &String| {
+            name == ROLE_FIELD || name == EMAIL_FIELD || self.policy.user_claims.contains(name)
+        };
         let members = member::those(self.policy.model.entity(self.entity), |it| {
             is_needed(&it.name)
         });
@@ -328,6 +353,19 @@ impl Users {
         let with_id = |fields: Claims| Some((fields.get("id")?.as_str()?.parse().ok()?, fields));
         Ok(found.into_iter().find_map(with_id))
     }
+}
+
+/// The user and the session of a caller who is one of the API's own users.
+fn own_login(caller: &Caller) -> Result<(Uuid, Uuid), Problem> {
+    let own = caller
+        .identity()
+        .and_then(|identity| Some((identity.subject.parse().ok()?, identity.session?)));
+    own.ok_or_else(|| Problem::forbidden("passwords"))
+}
+
+/// The counter of the failed logins with an address or an id. It does not show the address.
+fn counter_of(name: &str) -> String {
+    etag::fingerprint(name.as_bytes())
 }
 
 fn check_password(password: &str) -> Result<(), Rejection> {

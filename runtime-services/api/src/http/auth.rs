@@ -9,6 +9,7 @@ use axum::{
     http::{HeaderMap, HeaderValue, Method, StatusCode, header},
     response::{IntoResponse as _, Response},
 };
+use orlop_contract::types::EventOn;
 use serde_json::{Map, Value as Json, json};
 
 use super::{Api, Call, header_text, header_value, response, route::Account};
@@ -31,7 +32,7 @@ impl Api {
         body: Body,
     ) -> Result<Response, Problem> {
         let users = self.auth.as_ref().and_then(|auth| auth.users.as_ref());
-        let users = users.filter(|users| account != Account::SignUp || users.has_sign_up);
+        let users = users.filter(|users| is_declared(account, users));
         let users = users.ok_or_else(Problem::not_found)?;
         match (account, &call.head.method) {
             (Account::Keys, &Method::GET | &Method::HEAD) => {
@@ -48,8 +49,21 @@ impl Api {
         let Json::Object(members) = self.read_json(&call.head.headers, body).await? else {
             return Err(Rejection::from(Fault::pointer("", "must be an object")).into());
         };
-        let mut form = Form(members);
-        let mut response = match account {
+        let mut response = self.post(account, users, call, Form(members)).await?;
+        response
+            .headers_mut()
+            .insert(header::CACHE_CONTROL, response::NO_STORE);
+        Ok(response)
+    }
+
+    async fn post(
+        &self,
+        account: Account,
+        users: &Users,
+        call: &Call,
+        mut form: Form,
+    ) -> Result<Response, Problem> {
+        Ok(match account {
             Account::SignUp => {
                 let (password, as_cookie) = (form.text("password")?, form.flag("cookie")?);
                 let tokens = users.sign_up(&form.0.into(), &password).await?;
@@ -75,12 +89,28 @@ impl Api {
                 }
                 response
             }
+            Account::ForgotPassword => {
+                users.forget_password(&form.only("email")?).await?;
+                StatusCode::ACCEPTED.into_response()
+            }
+            Account::ResetPassword => {
+                let (password, as_cookie) = (form.text("password")?, form.flag("cookie")?);
+                let tokens = users.recover(&form.only("token")?, &password).await?;
+                self.tokens(StatusCode::OK, &tokens, as_cookie)?
+            }
+            Account::SendVerification => {
+                form.finish()?;
+                users.send_verification(&call.caller).await?;
+                StatusCode::ACCEPTED.into_response()
+            }
+            Account::Verify => {
+                users
+                    .verify_address(&call.caller, &form.only("token")?)
+                    .await?;
+                StatusCode::NO_CONTENT.into_response()
+            }
             Account::Password | Account::Keys => self.password(users, call, form).await?,
-        };
-        response
-            .headers_mut()
-            .insert(header::CACHE_CONTROL, response::NO_STORE);
-        Ok(response)
+        })
     }
 
     async fn password(
@@ -137,6 +167,19 @@ impl Api {
     }
 }
 
+fn is_declared(account: Account, users: &Users) -> bool {
+    match account {
+        Account::SignUp => users.has_sign_up,
+        Account::ForgotPassword | Account::ResetPassword => {
+            users.publishes(EventOn::PasswordForgotten)
+        }
+        Account::SendVerification | Account::Verify => users.publishes(EventOn::AddressUnverified),
+        Account::Login | Account::Refresh | Account::Logout | Account::Password | Account::Keys => {
+            true
+        }
+    }
+}
+
 /// The token of the body, or else that of the cookie, and whether it is the latter.
 fn refresh_token(mut form: Form, headers: &HeaderMap) -> Result<(String, bool), Problem> {
     let sent = form
@@ -167,6 +210,12 @@ impl Form {
             Some(Json::String(text)) => Ok(text),
             _ => Err(Fault::pointer(format!("/{name}"), "must be a string").into()),
         }
+    }
+
+    /// Takes a text, which must be the last member.
+    fn only(mut self, name: &str) -> Result<String, Rejection> {
+        let text = self.text(name)?;
+        self.finish().map(|()| text)
     }
 
     fn flag(&mut self, name: &str) -> Result<bool, Rejection> {

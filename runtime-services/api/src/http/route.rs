@@ -27,13 +27,23 @@ pub(super) enum Account {
     Refresh,
     Logout,
     Password,
+    ForgotPassword,
+    ResetPassword,
+    SendVerification,
+    Verify,
     Keys,
 }
 
 impl Route {
     /// Many clients add their token to every request, also an expired one to the refresh.
     pub(super) fn needs_caller(self) -> bool {
-        !matches!(self, Self::Account(account) if account != Account::Password)
+        match self {
+            Self::Account(account) => matches!(
+                account,
+                Account::Password | Account::SendVerification | Account::Verify
+            ),
+            _ => true,
+        }
     }
 }
 
@@ -56,6 +66,19 @@ impl Routes {
             ("auth/refresh", Route::Account(Account::Refresh)),
             ("auth/logout", Route::Account(Account::Logout)),
             ("auth/password", Route::Account(Account::Password)),
+            (
+                "auth/forgot-password",
+                Route::Account(Account::ForgotPassword),
+            ),
+            (
+                "auth/reset-password",
+                Route::Account(Account::ResetPassword),
+            ),
+            (
+                "auth/send-verification",
+                Route::Account(Account::SendVerification),
+            ),
+            ("auth/verify", Route::Account(Account::Verify)),
             ("auth/jwks.json", Route::Account(Account::Keys)),
         ];
         let mut fixed = HashMap::from(own.map(|(path, route)| (format!("{base}/{path}"), route)));

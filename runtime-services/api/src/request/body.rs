@@ -82,8 +82,12 @@ pub(crate) fn patch(
             faults.push(Fault::pointer(pointer, "must not be changed"));
             continue;
         }
-        match present(&entity.columns[at], value) {
-            Ok(value) => changes.push((at, access.sent(id, &entity.columns[at], value)?)),
+        let column = &entity.columns[at];
+        match present(column, value).and_then(|value| access.stored(id, column, value)) {
+            Ok(value) => {
+                access.check_write(id, column)?;
+                changes.push((at, value));
+            }
             Err(detail) => faults.push(Fault::pointer(pointer, detail)),
         }
     }
@@ -151,13 +155,11 @@ impl Parser<'_> {
         at: &str,
     ) -> Value {
         let outcome = match members.get(&column.name) {
-            Some(json) => present(column, json).map(|value| {
-                self.access
-                    .sent(id, column, value)
-                    .unwrap_or_else(|forbidden| {
-                        self.forbidden = Some(forbidden);
-                        Value::Null
-                    })
+            Some(json) => present(column, json).and_then(|value| {
+                if let Err(forbidden) = self.access.check_write(id, column) {
+                    self.forbidden = Some(forbidden);
+                }
+                self.access.stored(id, column, value)
             }),
             None => self
                 .access

@@ -19,6 +19,17 @@ pub(crate) fn one(model: &Model, rows: &Rows, selection: &Selection) -> Sql {
     builder.finish(format!("select {alias}.\"version\", {object}::text {rows}"))
 }
 
+/// Reads the rows and locks them against changes. Columns: id, JSON.
+pub(crate) fn locked(model: &Model, rows: &Rows, selection: &Selection) -> Sql {
+    let mut builder = Builder::new(model);
+    let alias = builder.alias();
+    let object = builder.object(selection, &alias);
+    let rows = builder.rows(rows, &alias, None, None);
+    builder.finish(format!(
+        "select {alias}.\"id\", {object}::text {rows} for no key update"
+    ))
+}
+
 /// Reads a page. Columns: the outputs, then the sort keys that are not among them.
 ///
 /// `store::json` builds the objects from these, which is several times faster than `row_to_json`.

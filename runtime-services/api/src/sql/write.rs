@@ -1,7 +1,7 @@
 //! Statements that write, and that check and lock before a write.
 //!
-//! Each write returns for its rows: the id, the version, the JSON for the caller, and the JSON of
-//! all members if the type has events.
+//! Each write returns for its rows: the id, the version, the JSON for the caller, the JSON of
+//! all members if the type has events, and the position of the type in the model.
 
 use orlop_contract::types::{EntityId, Kind, Model};
 use uuid::Uuid;
@@ -18,6 +18,8 @@ use crate::{
     selection::Selection,
     value::Value,
 };
+
+const NEXT_VERSION: &str = r#""version" = "version" + 1, "updated_at" = now()"#;
 
 /// Inserts objects of one type. There must be at least one. `answer` must be flat.
 pub(crate) fn insert(
@@ -46,7 +48,7 @@ pub(crate) fn insert(
     Sql {
         // The text depends on the number of objects, and few numbers are used again.
         is_prepared: objects.len() == 1,
-        ..returning(builder, &insert, entity, answer)
+        ..returning(builder, &[(entity, insert)], answer)
     }
 }
 
@@ -85,11 +87,10 @@ pub(crate) fn update(
         }
     };
     let update = format!(
-        "update \"{}\" set {changes}\"version\" = \"version\" + 1, \"updated_at\" = now() \
-         where \"id\" = {id}{versions}",
+        "update \"{}\" set {changes}{NEXT_VERSION} where \"id\" = {id}{versions}",
         declared.table
     );
-    returning(builder, &update, entity, answer)
+    returning(builder, &[(entity, update)], answer)
 }
 
 /// Locks one object against changes and new references. Columns: the result of each check, then
@@ -123,37 +124,75 @@ fn results(builder: &mut Builder<'_>, alias: &str, checks: &[Check]) -> Vec<Stri
     results
 }
 
-/// Locks the parts of locked objects, and returns their ids.
-pub(crate) fn lock_parts(model: &Model, part: EntityId, column: &str, parents: &[Uuid]) -> Sql {
+/// Locks the rows whose `column` refers to one of the locked objects, and returns their ids.
+pub(crate) fn lock_referring(
+    model: &Model,
+    entity: EntityId,
+    column: &str,
+    ids: &[Uuid],
+    limit: Option<usize>,
+) -> Sql {
     let mut builder = Builder::new(model);
-    let (table, parents) = (&model.entity(part).table, builder.ids(parents));
+    let (table, ids) = (&model.entity(entity).table, builder.ids(ids));
+    let limit = limit
+        .map(|limit| format!(" limit {limit}"))
+        .unwrap_or_default();
     builder.finish(format!(
-        "select \"id\" from \"{table}\" where \"{column}\" = any({parents}) order by \"id\" for update"
+        "select \"id\" from \"{table}\" where \"{column}\" = any({ids}) order by \"id\"{limit} for update"
     ))
 }
 
-/// Deletes objects, and returns them as they were.
-pub(crate) fn delete(model: &Model, entity: EntityId, ids: &[Uuid]) -> Sql {
+/// Sets a reference of objects to null.
+pub(crate) fn clear(model: &Model, entity: EntityId, column: &str, ids: &[Uuid]) -> Sql {
     let mut builder = Builder::new(model);
     let (table, ids) = (&model.entity(entity).table, builder.ids(ids));
-    let delete = format!("delete from \"{table}\" where \"id\" = any({ids})");
-    returning(builder, &delete, entity, None)
+    let update = format!(
+        "update \"{table}\" set \"{column}\" = null, {NEXT_VERSION} where \"id\" = any({ids})"
+    );
+    returning(builder, &[(entity, update)], None)
+}
+
+/// Deletes objects of several types, and returns them as they were. PostgreSQL checks the foreign keys
+/// at the end of a statement, so the objects can refer to each other in any order.
+pub(crate) fn delete(model: &Model, objects: &[(EntityId, Vec<Uuid>)]) -> Sql {
+    let mut builder = Builder::new(model);
+    let deletions = objects.iter().map(|(entity, ids)| {
+        let (table, ids) = (&model.entity(*entity).table, builder.ids(ids));
+        (
+            *entity,
+            format!("delete from \"{table}\" where \"id\" = any({ids})"),
+        )
+    });
+    let deletions: Vec<_> = deletions.collect();
+    returning(builder, &deletions, None)
 }
 
 fn returning(
     mut builder: Builder<'_>,
-    write: &str,
-    entity: EntityId,
+    writes: &[(EntityId, String)],
     answer: Option<&Selection>,
 ) -> Sql {
-    let declared = builder.model.entity(entity);
-    let alias = builder.alias();
-    let whole = (!declared.events.is_empty()).then(|| Selection::named(member::all(declared)));
-    let [answer, whole] = [answer, whole.as_ref()]
-        .map(|it| it.map_or_else(|| "null".to_owned(), |it| builder.object(it, &alias)));
+    let (mut named, mut selects) = (Vec::new(), Vec::new());
+    for (entity, write) in writes {
+        let declared = builder.model.entity(*entity);
+        let alias = builder.alias();
+        let whole = (!declared.events.is_empty()).then(|| Selection::named(member::all(declared)));
+        let [answer, whole] = [answer, whole.as_ref()].map(|selection| {
+            selection.map_or_else(
+                || "null".to_owned(),
+                |selection| builder.object(selection, &alias),
+            )
+        });
+        named.push(format!("{alias} as ({write} returning *)"));
+        selects.push(format!(
+            "select {alias}.\"id\", {alias}.\"version\", {answer}::text, {whole}::text, {} from {alias}",
+            entity.index()
+        ));
+    }
     builder.finish(format!(
-        "with {alias} as ({write} returning *) \
-         select {alias}.\"id\", {alias}.\"version\", {answer}::text, {whole}::text from {alias}"
+        "with {} {}",
+        named.join(", "),
+        selects.join(" union all ")
     ))
 }
 
@@ -183,7 +222,7 @@ mod tests {
         let texts = [
             insert(model, warehouse, &[&object, &object], Some(&answer)).text,
             update(model, &target, &[(0, Value::Int(8))], Some(&answer)).text,
-            delete(model, warehouse, &[Uuid::nil()]).text,
+            delete(model, &[(warehouse, vec![Uuid::nil()])]).text,
         ];
         insta::assert_snapshot!(texts.join("\n\n"));
     }
@@ -193,7 +232,7 @@ mod tests {
         let model = fixture::model();
         let item = model.by_path("shipment-items").unwrap();
         assert_eq!(
-            lock_parts(&model, item, "shipment_id", &[Uuid::nil()]).text,
+            lock_referring(&model, item, "shipment_id", &[Uuid::nil()], None).text,
             "select \"id\" from \"shipment_item\" where \"shipment_id\" = any($1) order by \"id\" for update"
         );
     }

@@ -6,11 +6,11 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use deadpool_postgres::{Client, Transaction};
-use orlop_contract::types::{Entity, EntityId};
+use orlop_contract::types::{Entity, EntityId, EventOn};
 use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
 
-use super::{Store, StoreError};
+use super::{Store, StoreError, account_tokens};
 use crate::access::write::Check;
 
 /// One transaction creates all tables, so the last one stands for all.
@@ -61,6 +61,20 @@ pub(crate) struct LoginLimits {
     pub(crate) maxima: Vec<i32>,
 }
 
+#[derive(Debug)]
+pub(crate) struct NewPassword<'a> {
+    pub(crate) user: Uuid,
+    pub(crate) hash: String,
+    /// The only session that does not end.
+    pub(crate) kept_session: Option<Uuid>,
+    /// The token of a forgotten password that allows the change.
+    pub(crate) token: Option<&'a str>,
+    /// The ends of the counters of the user's failed logins. They begin again, or the user could not
+    /// log in with the new password.
+    pub(crate) counters: Vec<String>,
+    pub(crate) checks: Vec<Check>,
+}
+
 /// Result of presenting a refresh token.
 #[derive(Debug)]
 pub(crate) enum Rotation {
@@ -96,26 +110,41 @@ impl Store {
         Ok(rows.first().map(|row| row.try_get(0)).transpose()?)
     }
 
-    /// Sets the password if the checks pass, and ends all sessions of the user except `kept`.
+    /// Sets the password if the checks pass, and ends the user's sessions and tokens for a password.
+    /// Returns false, and changes nothing, if the token was used meanwhile.
     pub(crate) async fn set_password(
         &self,
         users: EntityId,
-        user: Uuid,
-        hash: &str,
-        kept: Option<Uuid>,
-        checks: &[Check],
-    ) -> Result<(), StoreError> {
+        new: &NewPassword<'_>,
+    ) -> Result<bool, StoreError> {
+        let NewPassword {
+            user,
+            hash,
+            kept_session,
+            token,
+            counters,
+            checks,
+        } = new;
         let table = &self.model.entity(users).table;
         let set = "insert into orlop_passwords values ($1, $2, $3)
             on conflict (user_id) do update set hash = excluded.hash";
         // A statement of its own, so that it sees the sessions for which the first one has waited.
         let end = "delete from orlop_sessions where user_id = $1 and id is distinct from $2";
+        // Locks in the order of `record_login`.
+        let forgive = "delete from orlop_login_failures where counter in (select counter from orlop_login_failures
+            where split_part(counter, ' ', -1) = any($1) order by counter for update)";
         let attempt = |mut client: Client| async move {
             let transaction = client.transaction().await?;
-            self.check(&transaction, checks, Some(user)).await?;
-            transaction.execute(set, &[&user, &hash, table]).await?;
-            transaction.execute(end, &[&user, &kept]).await?;
-            Ok(transaction.commit().await?)
+            self.check(&transaction, checks, Some(*user)).await?;
+            transaction.execute(set, &[user, hash, table]).await?;
+            if !account_tokens::end(&transaction, EventOn::PasswordForgotten, *user, *token).await?
+            {
+                return Ok(false);
+            }
+            transaction.execute(end, &[user, kept_session]).await?;
+            transaction.execute(forgive, &[counters]).await?;
+            transaction.commit().await?;
+            Ok(true)
         };
         let primary = &self.servers.primary;
         primary.repeat(primary.deadline(), attempt).await
@@ -264,7 +293,7 @@ impl Store {
         Ok(rows.first().ok_or(StoreError::NotFound)?.try_get(0)?)
     }
 
-    /// Deletes expired sessions and failures, and the passwords of deleted users. Passwords of another
+    /// Deletes expired sessions, tokens and failures, and the passwords of deleted users. Passwords of another
     /// type of users stay, so that a release with a wrong `auth.users` can be undone. So do those of an
     /// empty table, which the API may have created in place of one that was renamed by hand.
     pub(crate) async fn delete_expired_accounts(&self, users: EntityId) -> Result<(), StoreError> {
@@ -275,6 +304,7 @@ impl Store {
         );
         for (table, condition) in [
             ("orlop_sessions", "expires_at < now()"),
+            ("orlop_account_tokens", "expires_at < now()"),
             ("orlop_login_failures", "ends_at < now()"),
             ("orlop_passwords", &is_deleted),
         ] {
@@ -287,7 +317,7 @@ impl Store {
         Ok(())
     }
 
-    async fn query(
+    pub(super) async fn query(
         &self,
         text: &str,
         parameters: &[&(dyn ToSql + Sync)],

@@ -12,7 +12,9 @@ use orlop_contract::api::ApiConfig;
 use thiserror::Error;
 use tokio_postgres::{error::SqlState, types::Type};
 
-use super::{StoreError, accounts, idempotency, pool::set_if_supported, revisions, standbys};
+use super::{
+    StoreError, account_tokens, accounts, idempotency, pool::set_if_supported, revisions, standbys,
+};
 use crate::{
     cache, cdn, events,
     sql::{
@@ -205,6 +207,7 @@ fn missing_internal_tables(catalogue: &Catalogue, settings: &ApiConfig) -> Strin
         ("orlop_primary", standbys::SCHEMA, true),
         ("orlop_purges", cdn::SCHEMA, has_purges),
         ("orlop_signing_keys", accounts::SCHEMA, has_users),
+        ("orlop_account_tokens", account_tokens::SCHEMA, has_users),
     ];
     let missing = tables
         .into_iter()

@@ -1,9 +1,11 @@
 //! Objects in PostgreSQL.
 
+mod account_tokens;
 pub(crate) mod accounts;
 mod checks;
 mod commit;
 mod constraint;
+mod delete;
 mod error;
 mod executor;
 pub(crate) mod idempotency;

@@ -1,4 +1,4 @@
-//! Creates, updates and deletes objects.
+//! Creates and updates objects, and commits all writes.
 //!
 //! Each request is one transaction, which also contains its events and its purges. The cache is
 //! invalidated between the commit and the response. The CDN is purged after the cache, because it
@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use deadpool_postgres::{Client, Transaction};
 use orlop_contract::types::{EntityId, EventOn};
+use serde_json::{Map, Value as Json};
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -25,7 +26,7 @@ use crate::{
         Rows,
         write::{Check, Target},
     },
-    cache::{Invalidation, Key},
+    cache::Invalidation,
     predicate::Predicate,
     request::body::{Change, NewObject},
     selection::Selection,
@@ -65,9 +66,25 @@ impl Creation {
 pub(super) struct Written {
     pub(super) id: Uuid,
     /// JSON of all members. Empty if the type has no events.
-    pub(super) whole: String,
+    whole: String,
     /// Set if the statement has selected the answer.
     answer: Option<Row>,
+}
+
+impl Written {
+    /// A row that has not changed, for an event about it.
+    pub(super) fn unchanged(id: Uuid, whole: String) -> Self {
+        Self {
+            id,
+            whole,
+            answer: None,
+        }
+    }
+
+    /// The type must have events.
+    pub(super) fn members(&self) -> Result<Map<String, Json>, StoreError> {
+        serde_json::from_str(&self.whole).map_err(|error| StoreError::Internal(Box::new(error)))
+    }
 }
 
 impl Store {
@@ -148,7 +165,13 @@ impl Store {
         let keys = self.key(entity, id).map(|(key, _)| key).into_iter();
         let invalidation = self.cache.invalidate(&transaction, keys.collect()).await?;
         let outcome = async {
-            let sql = write::update(&self.model, target, changes, flat(answer));
+            let unverified = self.with_new_address(&transaction, target, changes).await?;
+            let sql = write::update(
+                &self.model,
+                target,
+                unverified.as_deref().unwrap_or(changes),
+                flat(answer),
+            );
             let written = self.write(&transaction, &sql).await?;
             let Some(first) = written.first() else {
                 self.lock(&transaction, target).await?;
@@ -156,6 +179,9 @@ impl Store {
             };
             let declared = self.model.entity(entity);
             publish(&transaction, declared, EventOn::Updated, &written).await?;
+            if unverified.is_some() {
+                publish(&transaction, declared, EventOn::AddressUnverified, &written).await?;
+            }
             self.purge(&transaction, entity, &[id]).await?;
             self.answer(&transaction, entity, first, answer).await
         }
@@ -170,37 +196,8 @@ impl Store {
         Ok(row)
     }
 
-    /// Deletes an object with its parts if the access rules and the precondition allow it.
-    pub(crate) async fn delete(&self, target: &Target) -> Result<(), StoreError> {
-        self.repeat(|client, deadline| self.try_delete(client, deadline, target))
-            .await
-    }
-
-    async fn try_delete(
-        &self,
-        mut client: Client,
-        deadline: Instant,
-        target: &Target,
-    ) -> Result<(), StoreError> {
-        let transaction = client.transaction().await?;
-        self.lock(&transaction, target).await?;
-        // The locked parent gets no new parts, so these are all.
-        let rows = self
-            .lock_parts(&transaction, target.rows.entity(), target.id)
-            .await?;
-        let keys = self.keys(&rows);
-        let invalidation = self.cache.invalidate(&transaction, keys).await?;
-        if let Err(error) = self.delete_rows(&transaction, &rows).await {
-            return Err(roll_back(transaction, invalidation, error).await);
-        }
-        let commit = self.commits.send(transaction).await;
-        self.finish(client, deadline, commit, Some(invalidation))
-            .await?;
-        Ok(())
-    }
-
     /// Does the steps between a commit and its response.
-    async fn finish(
+    pub(super) async fn finish(
         &self,
         client: Client,
         deadline: Instant,
@@ -232,7 +229,7 @@ impl Store {
     }
 
     /// Queues the keys of the changed objects and of all lists of their type.
-    async fn purge(
+    pub(super) async fn purge(
         &self,
         transaction: &Transaction<'_>,
         entity: EntityId,
@@ -264,7 +261,9 @@ impl Store {
                 let sql = write::insert(&self.model, entity, &objects, answer);
                 let written = self.write(transaction, &sql).await?;
                 let declared = self.model.entity(entity);
-                publish(transaction, declared, EventOn::Created, &written).await?;
+                for on in [EventOn::Created, EventOn::AddressUnverified] {
+                    publish(transaction, declared, on, &written).await?;
+                }
                 // No response contains a new object yet.
                 self.purge(transaction, entity, &[]).await?;
                 created = created.or_else(|| written.into_iter().next());
@@ -296,7 +295,7 @@ impl Store {
         versioned(rows.first().ok_or(StoreError::NotFound)?)
     }
 
-    async fn write(
+    pub(super) async fn write(
         &self,
         transaction: &Transaction<'_>,
         sql: &Sql,
@@ -305,61 +304,10 @@ impl Store {
         let rows = result.map_err(|error| StoreError::of_write(error, &self.constraints))?;
         rows.iter().map(written).collect()
     }
-
-    /// Locks the parts of an object at all depths. Returns the ids of the object and its parts,
-    /// parents before their parts.
-    async fn lock_parts(
-        &self,
-        transaction: &Transaction<'_>,
-        entity: EntityId,
-        id: Uuid,
-    ) -> Result<Vec<(EntityId, Vec<Uuid>)>, StoreError> {
-        let mut found = vec![(entity, vec![id])];
-        // The loop ends because no type of a model is a part of itself.
-        let mut next = 0;
-        while let Some((parent, parents)) = found.get(next) {
-            let mut below = Vec::new();
-            for (part, column, _) in self.model.parts(*parent) {
-                let sql = write::lock_parts(&self.model, part, &column.column, parents);
-                let rows = Executor::Transaction(transaction).rows(&sql).await?;
-                let ids: Result<Vec<Uuid>, _> = rows.iter().map(|row| row.try_get(0)).collect();
-                below.push((part, ids?));
-            }
-            found.extend(below.into_iter().filter(|(_, ids)| !ids.is_empty()));
-            next += 1;
-        }
-        Ok(found)
-    }
-
-    /// Cache keys of the rows whose types are cached.
-    fn keys(&self, rows: &[(EntityId, Vec<Uuid>)]) -> Vec<Key> {
-        rows.iter()
-            .flat_map(|(entity, ids)| ids.iter().filter_map(|id| self.key(*entity, *id)))
-            .map(|(key, _)| key)
-            .collect()
-    }
-
-    async fn delete_rows(
-        &self,
-        transaction: &Transaction<'_>,
-        rows: &[(EntityId, Vec<Uuid>)],
-    ) -> Result<(), StoreError> {
-        // Parts before their parents.
-        for (entity, ids) in rows.iter().rev() {
-            let sql = write::delete(&self.model, *entity, ids);
-            let result = Executor::Transaction(transaction).rows(&sql).await;
-            let rows = result.map_err(|error| StoreError::of_deletion(error, &self.constraints))?;
-            let deleted: Vec<_> = rows.iter().map(written).collect::<Result<_, _>>()?;
-            let declared = self.model.entity(*entity);
-            publish(transaction, declared, EventOn::Deleted, &deleted).await?;
-            self.purge(transaction, *entity, ids).await?;
-        }
-        Ok(())
-    }
 }
 
 /// Rolls back, and allows the rows to be cached again. Returns the error for the client.
-async fn roll_back(
+pub(super) async fn roll_back(
     transaction: Transaction<'_>,
     invalidation: Invalidation,
     error: StoreError,
@@ -377,7 +325,7 @@ fn flat(answer: &Selection) -> Option<&Selection> {
 }
 
 /// Converts a row that a statement of [`write`](mod@write) returns.
-fn written(row: &tokio_postgres::Row) -> Result<Written, StoreError> {
+pub(super) fn written(row: &tokio_postgres::Row) -> Result<Written, StoreError> {
     let version = row.try_get(1)?;
     let (answer, whole): (Option<String>, Option<String>) = (row.try_get(2)?, row.try_get(3)?);
     Ok(Written {

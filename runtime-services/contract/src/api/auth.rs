@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Duration,
     types::{
-        ANONYMOUS, AUTHENTICATED, CLAIM, Column, Entity, EntityId, IndexKind, Kind, LABEL, Model,
-        NAME, Problems, SIGNS, TYPE_NAME,
+        ANONYMOUS, AUTHENTICATED, CLAIM, Column, Entity, EntityId, EventOn, IndexKind, Kind, LABEL,
+        Literal, Model, NAME, Problems, SIGNS, TYPE_NAME,
     },
 };
 
@@ -17,6 +17,11 @@ use crate::{
 pub const EMAIL_FIELD: &str = "email";
 /// Field of a user with the role. A type of users does not need it.
 pub const ROLE_FIELD: &str = "role";
+/// Field of a user that the API sets when the address is verified, if the type publishes
+/// [`EventOn::AddressUnverified`].
+pub const VERIFIED_FIELD: &str = "emailVerified";
+/// Member of a job's data with the token for a user.
+pub const TOKEN_MEMBER: &str = "token";
 /// Role of the first administrator.
 pub const ADMINISTRATOR_ROLE: &str = "admin";
 /// Claims that the API sets in its own tokens, and that no field can replace.
@@ -286,10 +291,46 @@ impl Auth {
     }
 }
 
+/// Checks the events that have a token. `users` is the type of the API's own users.
+pub(super) fn check_token_events(model: &Model, users: Option<EntityId>, problems: &mut Problems) {
+    for (id, entity) in model.entities() {
+        for event in entity.events.iter().filter(|event| event.on.has_token()) {
+            let at = format!("types[{}].events[{}]", entity.name, event.name);
+            if users != Some(id) {
+                problems.add(
+                    format!("{at}.when"),
+                    "is allowed only for the type in `auth.users`",
+                );
+            }
+            if event.payload.iter().any(|field| field == TOKEN_MEMBER) {
+                problems.add(
+                    format!("{at}.payload"),
+                    "must not have a field `token`, which the API adds",
+                );
+            }
+            let starts_unverified = |column: &Column| {
+                column.default == Some(Literal::Bool(false))
+                    && !column.optional
+                    && is_guarded(column)
+            };
+            if event.on == EventOn::AddressUnverified
+                && !entity.column(VERIFIED_FIELD).is_some_and(starts_unverified)
+            {
+                problems.add(at, "needs the field {name: emailVerified, type: Bool, default: \"false\", writeRoles: [admin]}");
+            }
+        }
+    }
+}
+
+/// Whether only some roles can set the column.
+fn is_guarded(column: &Column) -> bool {
+    let is_everybody = |role: &String| role == ANONYMOUS || role == AUTHENTICATED;
+    !column.write_roles.is_empty() && !column.write_roles.iter().any(is_everybody)
+}
+
 /// Access rules trust the roles and claims of a token, so users must not choose them.
 fn check_trusted(at: &str, column: &Column, problems: &mut Problems) {
-    let is_everybody = |role: &String| role == ANONYMOUS || role == AUTHENTICATED;
-    if column.write_roles.is_empty() || column.write_roles.iter().any(is_everybody) {
+    if !is_guarded(column) {
         problems.add(
             at,
             format!(

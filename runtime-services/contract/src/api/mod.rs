@@ -13,7 +13,10 @@ use crate::{
     address::Range,
     types::{Model, Problem, Problems, Type, check_callers, validate},
 };
-pub use auth::{ADMINISTRATOR_ROLE, Algorithm, Auth, EMAIL_FIELD, ISSUER_URL, Issuer, ROLE_FIELD};
+pub use auth::{
+    ADMINISTRATOR_ROLE, Algorithm, Auth, EMAIL_FIELD, ISSUER_URL, Issuer, ROLE_FIELD, TOKEN_MEMBER,
+    VERIFIED_FIELD,
+};
 pub use graphql::Graphql;
 pub use rates::{Method, Per, Rate, WithoutCache};
 
@@ -213,6 +216,8 @@ impl ApiConfig {
         if let Some(auth) = &self.auth {
             auth.check(&model, &mut problems);
         }
+        let users = self.auth.as_ref().and_then(|auth| auth.users_in(&model));
+        auth::check_token_events(&model, users, &mut problems);
         if let Some(graphql) = &self.graphql {
             graphql.check(&model, self.limits.request_millis, &mut problems);
         }

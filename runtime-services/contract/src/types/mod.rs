@@ -207,12 +207,27 @@ pub struct Relation {
     /// Whether the reference can be null. Default: false.
     #[serde(default, skip_serializing_if = "is_false")]
     pub optional: bool,
+    /// What happens to this object when the other one is deleted, whatever its access rules say.
+    /// `Refuse`: the deletion gets status 409. `Delete`: it is deleted too. `Clear`: its optional
+    /// reference becomes null. Default: `Refuse`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub on_delete: Option<OnDelete>,
     /// Column in the database. Default: the name in lower case with underscores and `_id`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 60), regex(pattern = COLUMN_NAME))]
     pub column: Option<String>,
     #[serde(flatten)]
     pub access: FieldAccess,
+}
+
+/// What happens to an object when the one that it refers to is deleted.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub enum OnDelete {
+    #[default]
+    Refuse,
+    Delete,
+    Clear,
 }
 
 /// Index over fields of a type.
@@ -273,7 +288,8 @@ pub struct Event {
     /// Name of the event. It is part of the job.
     #[schemars(length(min = 1, max = 40), regex(pattern = NAME))]
     pub name: String,
-    /// Change that publishes the job.
+    /// Change that publishes the job. `PasswordForgotten` and `AddressUnverified` are for the type of
+    /// the users, and add a `token` that your worker sends by mail.
     // The field is not called `on`, because YAML 1.1 reads this as `true`.
     pub when: EventOn,
     /// Queue of the job.
@@ -296,6 +312,8 @@ pub enum EventOn {
     Created,
     Updated,
     Deleted,
+    PasswordForgotten,
+    AddressUnverified,
 }
 
 impl EventOn {
@@ -305,7 +323,15 @@ impl EventOn {
             Self::Created => "Created",
             Self::Updated => "Updated",
             Self::Deleted => "Deleted",
+            Self::PasswordForgotten => "PasswordForgotten",
+            Self::AddressUnverified => "AddressUnverified",
         }
+    }
+
+    /// Whether its job has a token for a user, which works once.
+    #[must_use]
+    pub const fn has_token(self) -> bool {
+        matches!(self, Self::PasswordForgotten | Self::AddressUnverified)
     }
 }
 

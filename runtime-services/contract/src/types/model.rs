@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Decimal, EventOn, IndexKind};
+use super::{Action, Decimal, EventOn, IndexKind, OnDelete};
 
 /// Validated set of types. An [`EntityId`] is valid only for the model that returned it.
 #[derive(Clone, Debug, PartialEq)]
@@ -57,18 +57,19 @@ impl Model {
     /// Relations that refer to `id` and have an inverse name: the referring entity, its column, and
     /// the inverse name. Parts are included.
     pub fn inverses(&self, id: EntityId) -> impl Iterator<Item = (EntityId, &Column, &str)> {
-        self.entities().flat_map(move |(other, entity)| {
-            entity
-                .columns
-                .iter()
-                .filter_map(move |column| match &column.kind {
-                    Kind::Reference {
-                        to,
-                        inverse: Some(inverse),
-                    } if *to == id => Some((other, column, inverse.as_str())),
-                    _ => None,
-                })
-        })
+        self.references_to(id)
+            .filter_map(|(other, column)| match &column.kind {
+                Kind::Reference { inverse, .. } => Some((other, column, inverse.as_deref()?)),
+                _ => None,
+            })
+    }
+
+    /// All columns that refer to `id`, each with its entity.
+    pub fn references_to(&self, id: EntityId) -> impl Iterator<Item = (EntityId, &Column)> {
+        let all = self
+            .entities()
+            .flat_map(|(other, entity)| entity.columns.iter().map(move |column| (other, column)));
+        all.filter(move |(_, column)| matches!(column.kind, Kind::Reference { to, .. } if to == id))
     }
 
     /// The entity that refers to `id` by the inverse `name`, and its column with the reference.
@@ -140,6 +141,11 @@ impl Entity {
         self.columns.iter().find(|column| column.name == name)
     }
 
+    #[must_use]
+    pub fn publishes(&self, on: EventOn) -> bool {
+        self.events.iter().any(|event| event.on == on)
+    }
+
     /// Column that refers to the parent, if this type is a part.
     #[must_use]
     pub fn parent_column(&self) -> Option<&Column> {
@@ -158,6 +164,8 @@ pub struct Column {
     /// Whether it may be null.
     pub optional: bool,
     pub default: Option<Literal>,
+    /// Only for a reference. That of a part to its parent has [`OnDelete::Delete`].
+    pub on_delete: OnDelete,
     /// Empty if everybody who can read the object can read the column.
     pub read_roles: Vec<String>,
     /// Empty if everybody who can write the object can set the column, or nobody with `set_from`.

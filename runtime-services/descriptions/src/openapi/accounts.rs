@@ -1,8 +1,8 @@
 //! Operations for the API's own users.
 
 use orlop_contract::{
-    api::{Auth, PASSWORD_CHARS},
-    types::{EntityId, Kind, Model},
+    api::{Auth, EMAIL_FIELD, PASSWORD_CHARS},
+    types::{EntityId, EventOn, Kind, Model},
 };
 use serde_json::{Value, json};
 
@@ -32,8 +32,7 @@ pub(super) fn paths(auth: &Auth, model: &Model, users: EntityId) -> Vec<(String,
         form(&["currentPassword", "password"], &json!({"currentPassword": text, "password": password})),
         form(&["user", "password"], &json!({"user": id, "password": password})),
     ]});
-    let mut change = post("changePassword", &change, "204", None);
-    change["post"]["security"] = json!([{"token": []}]);
+    let change = signed_in(post("changePassword", &change, "204", None));
     let keys = json!({"type": "object", "required": ["keys"], "properties": {"keys": {"type": "array", "items": {"type": "object"}}}});
     let mut paths = vec![
         ("login", post("logIn", &login, "200", Some(&tokens))),
@@ -45,13 +44,42 @@ pub(super) fn paths(auth: &Auth, model: &Model, users: EntityId) -> Vec<(String,
             json!({"get": {"operationId": "publicKeys", "responses": responses("200", "The public keys", Some(&keys))}}),
         ),
     ];
+    if model.entity(users).publishes(EventOn::PasswordForgotten) {
+        let forgotten = form(&["email"], &json!({"email": text}));
+        let reset = form(
+            &["token", "password"],
+            &json!({"token": text, "password": password, "cookie": cookie}),
+        );
+        paths.push((
+            "forgot-password",
+            post("forgotPassword", &forgotten, "202", None),
+        ));
+        paths.push((
+            "reset-password",
+            post("resetPassword", &reset, "200", Some(&tokens)),
+        ));
+    }
+    if model.entity(users).publishes(EventOn::AddressUnverified) {
+        let (nothing, proof) = (
+            form(&[], &json!({})),
+            form(&["token"], &json!({"token": text})),
+        );
+        paths.push((
+            "send-verification",
+            signed_in(post("sendVerification", &nothing, "202", None)),
+        ));
+        paths.push((
+            "verify",
+            signed_in(post("verifyAddress", &proof, "204", None)),
+        ));
+    }
     if auth.sign_up {
         let open = model
             .entity(users)
             .columns
             .iter()
             .filter(|it| it.write_roles.is_empty());
-        let mut user = schemas::new_object_with(model, users, open);
+        let mut user = with_address(schemas::new_object_with(model, users, open));
         (user["properties"]["password"], user["properties"]["cookie"]) = (password, cookie);
         if let Some(required) = user["required"].as_array_mut() {
             required.push("password".into());
@@ -62,6 +90,20 @@ pub(super) fn paths(auth: &Auth, model: &Model, users: EntityId) -> Vec<(String,
     paths
         .map(|(path, item)| (format!("/auth/{path}"), item))
         .collect()
+}
+
+/// The schema of a body with the fields of a user, in which `email` must be an address.
+pub(super) fn with_address(mut user: Value) -> Value {
+    const PART: &str = r#"[^\x00-\x20\x7f@<>(),;"]+"#;
+    if let Some(email) = user["properties"].get_mut(EMAIL_FIELD) {
+        email["pattern"] = json!(format!(r"^\s*{PART}@{PART}\s*$"));
+    }
+    user
+}
+
+fn signed_in(mut path: Value) -> Value {
+    path["post"]["security"] = json!([{"token": []}]);
+    path
 }
 
 fn form(required: &[&str], properties: &Value) -> Value {

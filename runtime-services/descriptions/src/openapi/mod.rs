@@ -26,8 +26,16 @@ pub fn document(config: &ApiConfig, model: &Model) -> String {
             paths.add(&format!("/{}{below}", entity.path), item);
         }
         schemas.add(name, schemas::object(model, id));
-        schemas.add(&format!("New{name}"), schemas::new_object(model, id, false));
-        schemas.add(&format!("{name}Changes"), schemas::changes(entity));
+        let mut bodies = [
+            schemas::new_object(model, id, false),
+            schemas::changes(entity),
+        ];
+        if config.auth.as_ref().and_then(|auth| auth.users_in(model)) == Some(id) {
+            bodies = bodies.map(accounts::with_address);
+        }
+        let [new, changes] = bodies;
+        schemas.add(&format!("New{name}"), new);
+        schemas.add(&format!("{name}Changes"), changes);
         if entity.parent.is_some() {
             schemas.add(
                 &format!("New{name}InWhole"),

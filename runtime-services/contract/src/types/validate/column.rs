@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::{Ids, Problems};
 use crate::types::{
-    Column, Decimal, Field, FieldAccess, FieldType, Kind, Literal, PartOf, Relation, System, Type,
-    bound,
+    Column, Decimal, Field, FieldAccess, FieldType, Kind, Literal, OnDelete, PartOf, Relation,
+    System, Type, bound,
     name::{lower_first, snake},
 };
 
@@ -60,8 +60,15 @@ pub(super) fn of_relation(
         to: *to,
         inverse: relation.inverse.clone(),
     };
+    if relation.on_delete == Some(OnDelete::Clear) && !relation.optional {
+        problems.add(
+            format!("{at}.onDelete"),
+            "must not be `Clear` unless the relation is optional",
+        );
+    }
     Some(Column {
         optional: relation.optional,
+        on_delete: relation.on_delete.unwrap_or_default(),
         ..required(relation.name.clone(), column, kind, &relation.access)
     })
 }
@@ -86,7 +93,10 @@ pub(super) fn of_parent(
     // Named after the table, so that the parts of a renamed type keep their column.
     let column = format!("{}_id", types[to.index()].table());
     let name = lower_first(&part_of.whole);
-    Some(required(name, column, kind, &FieldAccess::default()))
+    Some(Column {
+        on_delete: OnDelete::Delete,
+        ..required(name, column, kind, &FieldAccess::default())
+    })
 }
 
 /// Column that needs a value and has no default.
@@ -102,6 +112,7 @@ fn required(name: String, column: String, kind: Kind, access: &FieldAccess) -> C
         kind,
         optional: false,
         default: None,
+        on_delete: OnDelete::Refuse,
         read_roles,
         write_roles,
         set_from: set_from.map(|it| it.claim),
