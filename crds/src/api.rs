@@ -3,7 +3,7 @@
 
 use orlop_contract::types::Publish;
 use orlop_contract::{
-    api::{ApiConfig, ApiLimits, Auth, Graphql, Per, Rate, WithoutCache},
+    api::{ApiConfig, ApiLimits, Auth, Graphql, Per, Rate, WRITES_MAX, WithoutCache},
     types::{COLUMN_NAME, TYPES_MAX, Type},
 };
 use schemars::JsonSchema;
@@ -82,6 +82,12 @@ pub struct RequestLimits {
     #[schemars(range(min = 1, max = 1_000_000))]
     pub cost: Option<i32>,
 
+    /// Maximum number of writes of a request to `/transaction`, to which the rates of collections do
+    /// not apply. Default: that route does not exist.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = WRITES_MAX))]
+    pub transaction_writes: Option<i32>,
+
     /// Limits on the number of requests. A request must be within all that apply. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
@@ -112,6 +118,7 @@ impl RequestLimits {
             timeout,
             depth,
             cost,
+            transaction_writes,
             rates,
             without_cache,
             trusted_proxies,
@@ -126,6 +133,7 @@ impl RequestLimits {
             statement_millis: request_millis / 3,
             depth: depth.map(i32::unsigned_abs),
             cost: cost.map(i32::unsigned_abs),
+            transaction_writes: transaction_writes.map(i32::unsigned_abs),
             rates,
             without_cache,
             trusted_proxies,

@@ -12,6 +12,8 @@ pub(crate) struct Member {
     pub(crate) column: String,
     pub(crate) kind: Kind,
     pub(crate) nullable: bool,
+    /// Language in whose order a Text is sorted and compared.
+    pub(crate) locale: Option<String>,
     /// Number of characters that the index of this column holds, or `None` if it holds whole
     /// values.
     pub(crate) key_prefix: Option<usize>,
@@ -44,6 +46,7 @@ fn declared(entity: &Entity, column: &Column) -> Member {
         column: column.column.clone(),
         kind: column.kind.clone(),
         nullable: column.optional,
+        locale: column.locale.clone(),
         key_prefix: key_prefix::of_column(entity, column),
     }
 }
@@ -55,6 +58,7 @@ pub(crate) fn system(system: System) -> Member {
         column: system.column().to_owned(),
         kind: system.kind(),
         nullable: false,
+        locale: None,
         key_prefix: None,
     }
 }

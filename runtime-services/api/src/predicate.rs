@@ -16,6 +16,8 @@ pub(crate) enum Predicate {
     Any(Vec<Predicate>),
     Not(Box<Predicate>),
     Is(Box<Member>, Condition),
+    /// These columns have words that begin like each word of the text.
+    Search(Vec<String>, String),
     /// A related row meets the predicate.
     Related(Link, Box<Predicate>),
     /// Each id belongs to a row that meets the predicate. The ids are distinct.
@@ -27,8 +29,11 @@ pub(crate) enum Condition {
     /// Equals one of the values. There is at least one.
     In(Vec<Value>),
     NotEqual(Value),
+    /// A list contains the value.
+    Has(Value),
     Compare(Comparison, Value),
     Null,
+    NotNull,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,6 +103,16 @@ impl Predicate {
         Self::Is(Box::new(member), Condition::In(values))
     }
 
+    /// The member is null, or it is not.
+    pub(crate) fn null(member: Member, is_null: bool) -> Self {
+        let condition = if is_null {
+            Condition::Null
+        } else {
+            Condition::NotNull
+        };
+        Self::Is(Box::new(member), condition)
+    }
+
     pub(crate) fn id(id: Uuid) -> Self {
         Self::one_of(member::system(System::Id), vec![Value::Uuid(id)])
     }
@@ -141,7 +156,7 @@ impl Predicate {
                 None => self.clone(),
             },
             // Rules do not contain these. Should one ever do, it must not allow a write unchecked.
-            Self::Not(_) | Self::Is(..) | Self::Exist(..) => Self::FALSE,
+            Self::Not(_) | Self::Is(..) | Self::Search(..) | Self::Exist(..) => Self::FALSE,
         }
     }
 
@@ -154,7 +169,7 @@ impl Predicate {
                 }
             }
             Self::Not(operand) => operand.add_types(types),
-            Self::Is(..) => {}
+            Self::Is(..) | Self::Search(..) => {}
             Self::Related(Link { to, .. }, operand) | Self::Exist(to, _, operand) => {
                 types.push(*to);
                 operand.add_types(types);

@@ -177,6 +177,22 @@ impl Problem {
         self.status
     }
 
+    /// The problem of one item of a body, whose place is `pointer`, such as `/writes/3`. `body` is the
+    /// place of the object within that item.
+    pub(crate) fn within(mut self, pointer: &str, body: &str) -> Self {
+        for fault in &mut self.faults {
+            fault.location = Location::Pointer(match &fault.location {
+                Location::Pointer(inner) => format!("{pointer}{body}{inner}"),
+                other => format!("{pointer}/{}", other.parts().1),
+            });
+        }
+        if self.faults.is_empty() {
+            self.faults
+                .push(Fault::pointer(pointer, "has failed, so nothing is written"));
+        }
+        self
+    }
+
     /// The detail and all faults in one line.
     pub(crate) fn summary(&self) -> String {
         let faults = self.faults.iter().map(|fault| {

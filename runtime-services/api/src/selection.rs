@@ -1,8 +1,16 @@
 //! What a read returns. REST and GraphQL both describe their reads with these types.
 
-use orlop_contract::types::EntityId;
+use orlop_contract::{
+    api::{GROUPS_MAX, SORT_MAX},
+    types::{EntityId, Kind},
+};
 
-use crate::{access::Rows, member::Member, predicate::Link, request::page::Page};
+use crate::{
+    access::Rows,
+    member::Member,
+    predicate::Link,
+    request::{Rejection, page::Page},
+};
 
 /// Rows, and what is returned for them.
 #[derive(Clone, Debug, PartialEq)]
@@ -17,6 +25,64 @@ pub(crate) enum Returns {
     Object(Selection),
     List(Page, Selection),
     Count,
+    Groups(Grouping),
+}
+
+/// The number of rows and the sums of some members, for each combination of the values of others.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Grouping {
+    pub(crate) keys: Vec<Member>,
+    pub(crate) sums: Vec<Member>,
+}
+
+impl Grouping {
+    /// Adds a key unless it has it, and returns its position among the keys.
+    ///
+    /// # Errors
+    /// What is allowed.
+    pub(crate) fn add_key(&mut self, member: Member) -> Result<usize, String> {
+        if !member.kind.is_ordered() {
+            return Err(format!("`{}` must not be a Json or a list", member.name));
+        }
+        let at = position_or_push(&mut self.keys, member);
+        (at < SORT_MAX)
+            .then_some(at)
+            .ok_or_else(|| format!("at most {SORT_MAX} fields are allowed"))
+    }
+
+    /// The same for a sum.
+    ///
+    /// # Errors
+    /// What is allowed.
+    pub(crate) fn add_sum(&mut self, member: Member) -> Result<usize, String> {
+        if !matches!(member.kind, Kind::Int { .. } | Kind::Decimal { .. }) {
+            return Err(format!("`{}` must be an Int or a Decimal", member.name));
+        }
+        Ok(position_or_push(&mut self.sums, member))
+    }
+
+    /// # Errors
+    /// If the database has found more groups than allowed. A part of them would look like all.
+    pub(crate) fn check_found(groups: usize) -> Result<(), Rejection> {
+        let detail = || {
+            format!(
+                "There are more than {GROUPS_MAX} groups. Add a filter, or group by fewer fields."
+            )
+        };
+        (groups <= GROUPS_MAX as usize)
+            .then_some(())
+            .ok_or_else(|| Rejection::TooComplex(detail()))
+    }
+}
+
+fn position_or_push(members: &mut Vec<Member>, member: Member) -> usize {
+    members
+        .iter()
+        .position(|known| *known == member)
+        .unwrap_or_else(|| {
+            members.push(member);
+            members.len() - 1
+        })
 }
 
 /// Values of one row.
@@ -147,7 +213,8 @@ impl Read {
         match &self.returns {
             Returns::Object(selection) => selection.cost(),
             Returns::List(page, selection) => selection.cost().saturating_mul(page.limit.into()),
-            Returns::Count => 1,
+            Returns::Groups(grouping) if !grouping.keys.is_empty() => GROUPS_MAX.into(),
+            Returns::Count | Returns::Groups(_) => 1,
         }
     }
 }

@@ -4,15 +4,21 @@ use std::error::Error;
 
 use bytes::BytesMut;
 use jiff::Timestamp;
-use orlop_contract::types::{Decimal, Kind, Literal};
+use orlop_contract::types::{Decimal, Kind, LIST_MAX, Literal};
 use tokio_postgres::types::{IsNull, ToSql, Type, to_sql_checked};
 use uuid::Uuid;
+
+/// Maximum number of levels of a Json. Parsers recurse, and an event or a response adds levels.
+const JSON_DEPTH_MAX: usize = 32;
 
 /// Checked value of a statement parameter.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Value {
     Null,
+    /// Also a Date or a Json, which PostgreSQL converts.
     Text(String),
+    /// The values of a list as texts, which PostgreSQL converts.
+    List(Vec<String>),
     Int(i64),
     Decimal(Decimal),
     Bool(bool),
@@ -53,7 +59,21 @@ impl Value {
                 .as_bool()
                 .map(Self::Bool)
                 .ok_or_else(|| "must be true or false".to_owned()),
-            Kind::Timestamp | Kind::Enum { .. } | Kind::Uuid | Kind::Reference { .. } => text
+            Kind::Json { max_length } => Some(json.to_string())
+                .filter(|text| text.chars().count() <= *max_length && depth(json) <= JSON_DEPTH_MAX)
+                .map(Self::Text)
+                .ok_or_else(|| format!("must have at most {max_length} characters as JSON, and at most {JSON_DEPTH_MAX} levels")),
+            Kind::List(item) => {
+                let items = json.as_array().filter(|items| items.len() <= LIST_MAX);
+                let items = items.ok_or_else(|| format!("must be an array of at most {LIST_MAX} values"))?;
+                let texts = items.iter().map(|json| match Self::from_json(item, json) {
+                    Ok(Self::Int(number)) => Ok(number.to_string()),
+                    Ok(_) => Ok(json.as_str().unwrap_or_default().to_owned()),
+                    Err(allowed) => Err(format!("each value {allowed}")),
+                });
+                texts.collect::<Result<_, _>>().map(Self::List)
+            }
+            Kind::Timestamp | Kind::Date | Kind::Enum { .. } | Kind::Uuid | Kind::Reference { .. } => text
                 .ok_or_else(|| format!("must be {}", description(kind)))
                 .and_then(|text| Self::from_text(kind, text)),
         }
@@ -75,6 +95,8 @@ impl Value {
                 .any(|value| value == text)
                 .then(|| Self::Text(text.to_owned())),
             Kind::Uuid | Kind::Reference { .. } => uuid(text).map(Self::Uuid),
+            Kind::Date => is_date(text).then(|| Self::Text(text.to_owned())),
+            Kind::Json { .. } | Kind::List(_) => None,
         };
         value.ok_or_else(|| format!("must be {}", description(kind)))
     }
@@ -83,7 +105,8 @@ impl Value {
 impl From<&Literal> for Value {
     fn from(literal: &Literal) -> Self {
         match literal {
-            Literal::Text(text) => Self::Text(text.clone()),
+            Literal::Text(text) | Literal::Json(text) => Self::Text(text.clone()),
+            Literal::EmptyList => Self::List(Vec::new()),
             Literal::Int(number) => Self::Int(*number),
             Literal::Decimal(number) => Self::Decimal(number.clone()),
             Literal::Bool(boolean) => Self::Bool(*boolean),
@@ -105,6 +128,21 @@ fn timestamp(text: &str) -> Option<Timestamp> {
     let parsed: Timestamp = text.parse().ok()?;
     let truncated = Timestamp::from_microsecond(parsed.as_microsecond()).ok()?;
     (truncated.as_second() >= FIRST_SECOND).then_some(truncated)
+}
+
+/// Accepts only the form `2026-01-31`. PostgreSQL has no year 0.
+fn is_date(text: &str) -> bool {
+    let date = text.parse::<jiff::civil::Date>();
+    date.is_ok_and(|date| date.year() > 0 && date.to_string() == text)
+}
+
+/// The recursion ends at 128 levels, beyond which a request is not parsed.
+fn depth(json: &serde_json::Value) -> usize {
+    match json {
+        serde_json::Value::Array(items) => 1 + items.iter().map(depth).max().unwrap_or(0),
+        serde_json::Value::Object(members) => 1 + members.values().map(depth).max().unwrap_or(0),
+        _ => 0,
+    }
 }
 
 fn decimal_description(min: Option<&Decimal>, max: Option<&Decimal>) -> String {
@@ -131,6 +169,9 @@ fn description(kind: &Kind) -> String {
         Kind::Timestamp => "a timestamp such as \"2026-01-31T12:00:00Z\" (RFC 3339)".into(),
         Kind::Enum { values } => format!("one of {}", values.join(", ")),
         Kind::Uuid => "a UUID".into(),
+        Kind::Date => "a date such as \"2026-01-31\"".into(),
+        Kind::Json { .. } => "filtered with `isNull`, because a Json cannot be compared".into(),
+        Kind::List(_) => "filtered with `has` or `isNull`, because a list cannot be compared".into(),
         Kind::Reference { .. } => "the id of an existing object, a UUID".into(),
     }
 }
@@ -138,7 +179,12 @@ fn description(kind: &Kind) -> String {
 /// SQL type of a parameter for values of this kind.
 pub(crate) fn parameter_type(kind: &Kind) -> Type {
     match kind {
-        Kind::Text { .. } | Kind::Enum { .. } | Kind::Decimal { .. } => Type::TEXT,
+        Kind::Text { .. }
+        | Kind::Enum { .. }
+        | Kind::Decimal { .. }
+        | Kind::Date
+        | Kind::Json { .. } => Type::TEXT,
+        Kind::List(_) => Type::TEXT_ARRAY,
         Kind::Int { .. } => Type::INT8,
         Kind::Bool => Type::BOOL,
         Kind::Timestamp => Type::TIMESTAMPTZ,
@@ -155,6 +201,7 @@ impl ToSql for Value {
         match self {
             Self::Null => Ok(IsNull::Yes),
             Self::Text(text) => text.to_sql_checked(ty, out),
+            Self::List(texts) => texts.to_sql_checked(ty, out),
             Self::Int(number) => number.to_sql_checked(ty, out),
             Self::Decimal(number) => number.to_string().to_sql_checked(ty, out),
             Self::Bool(boolean) => boolean.to_sql_checked(ty, out),

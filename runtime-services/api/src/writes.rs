@@ -1,4 +1,4 @@
-//! Runs each write in its own task, so that it completes even if the client disconnects.
+//! Runs each transaction in its own task, so that it completes even if the client disconnects.
 
 use std::sync::Arc;
 
@@ -7,11 +7,8 @@ use tokio_util::task::TaskTracker;
 use tracing::Instrument as _;
 
 use crate::{
-    access::write::Target,
     problem::Problem,
-    request::body::Change,
-    selection::Selection,
-    store::{Creation, Row, Store, StoreError, idempotency::Created},
+    store::{Batch, Failure, Outcome, Store},
 };
 
 #[derive(Clone, Debug)]
@@ -22,33 +19,21 @@ pub(crate) struct Writes {
 }
 
 impl Writes {
-    pub(crate) async fn create(&self, creation: Creation) -> Result<Created, Problem> {
-        self.complete(|store| async move { store.create(&creation).await })
-            .await
-    }
-
-    pub(crate) async fn update(
-        &self,
-        target: Target,
-        changes: Vec<Change>,
-        answer: Selection,
-    ) -> Result<Row, Problem> {
-        self.complete(|store| async move { store.update(&target, &changes, &answer).await })
-            .await
-    }
-
-    pub(crate) async fn delete(&self, target: Target) -> Result<(), Problem> {
-        self.complete(|store| async move { store.delete(&target).await })
-            .await
-    }
-
-    async fn complete<T, F>(&self, write: impl FnOnce(Arc<Store>) -> F) -> Result<T, Problem>
-    where
-        T: Send + 'static,
-        F: Future<Output = Result<T, StoreError>> + Send + 'static,
-    {
-        let write = write(Arc::clone(&self.store)).in_current_span();
+    /// # Errors
+    /// The problem, and the position of the write that has it, if it is not the whole transaction.
+    pub(crate) async fn run(&self, batch: Batch) -> Result<Vec<Outcome>, (Problem, Option<usize>)> {
+        let store = Arc::clone(&self.store);
+        let write = async move { store.transact(&batch).await }.in_current_span();
         let task = self.tasks.spawn(trace::scope(Context::current(), write));
-        Ok(task.await.map_err(Problem::internal)??)
+        let result = task
+            .await
+            .map_err(|error| (Problem::internal(error), None))?;
+        result.map_err(|Failure { write, error }| (error.into(), write))
+    }
+
+    /// Runs a batch that has one outcome.
+    pub(crate) async fn one(&self, batch: Batch) -> Result<Outcome, Problem> {
+        let mut outcomes = self.run(batch).await.map_err(|(problem, _)| problem)?;
+        Ok(outcomes.pop().unwrap_or_default())
     }
 }

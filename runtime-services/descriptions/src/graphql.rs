@@ -1,14 +1,19 @@
 //! The GraphQL schema. `orlop_contract::api::graphql` has checked that its names are unique.
+//!
+//! No declared name has an underscore. So types that were added later have one, such as `Order_Group`,
+//! and cannot collide with those of an existing API.
 
 use orlop_contract::{
     api::{
         Graphql, LIMIT_DEFAULT,
-        graphql::{Names, RemoteField, RemoteType, is_enum},
+        graphql::{Names, RemoteField, RemoteType, has_dates, is_enum},
     },
-    types::{Action, Column, Entity, EntityId, Kind, Model, System},
+    types::{Action, Column, Entity, EntityId, Kind, Model, SEARCH, System},
 };
 
-use crate::{is_public, is_required, members, writable};
+use crate::{
+    IMPORTED, is_public, is_required, members, numbers, ordered, upsert_indexes, writable,
+};
 
 const FIXED: &str = r#""An exact number as a string, such as \"12.50\"."
 scalar Decimal
@@ -22,6 +27,13 @@ scalar Timestamp
 scalar UUID
 
 scalar JSON
+
+input JSON_Filter {
+  isNull: Boolean
+}
+
+"All mutations take effect together, or none does."
+directive @transaction on MUTATION
 
 "Null is last in both directions."
 enum SortOrder {
@@ -50,10 +62,20 @@ pub fn schema(settings: &Graphql, model: &Model) -> String {
     ] {
         schema.comparisons(scalar);
     }
+    for scalar in ["Int", "Long", "String", "UUID"] {
+        schema.list_filter(scalar);
+    }
+    if has_dates(model) {
+        schema
+            .text
+            .push_str("\"A day as a string, such as 2026-01-31.\"\nscalar Date\n\n");
+        schema.comparisons("Date");
+    }
     for (id, entity) in model.entities() {
         let remote = settings.fields.iter().filter(|it| it.of == entity.name);
         schema.object(id, &remote.collect::<Vec<_>>());
         schema.list(id);
+        schema.groups(entity);
         schema.inputs(id);
     }
     let all = |fields: fn(&Model, EntityId) -> Vec<String>| {
@@ -87,6 +109,35 @@ impl Schema<'_> {
         );
     }
 
+    fn list_filter(&mut self, scalar: &str) {
+        self.add(
+            &format!("input {scalar}_ListFilter"),
+            [format!("has: {scalar}"), "isNull: Boolean".to_owned()],
+        );
+    }
+
+    fn groups(&mut self, entity: &Entity) {
+        let name = &entity.name;
+        let keys = ordered(entity).map(|(field, kind)| {
+            format!(
+                "{}: {}",
+                field_name(field, &kind),
+                scalar(entity, field, &kind)
+            )
+        });
+        self.add(&format!("type {name}_Key"), keys);
+        self.add(
+            &format!("type {name}_Sum"),
+            numbers(entity).map(|field| format!("{field}: Decimal!")),
+        );
+        let own = [
+            format!("\"The objects are grouped by the selected fields.\" key: {name}_Key!"),
+            "count: Int!".to_owned(),
+        ];
+        let sum = numbers(entity).next().map(|_| format!("sum: {name}_Sum!"));
+        self.add(&format!("type {name}_Group"), own.into_iter().chain(sum));
+    }
+
     fn object(&mut self, id: EntityId, remote: &[&RemoteField]) {
         let (model, entity) = (self.model, self.model.entity(id));
         let names = Names(&entity.name);
@@ -102,14 +153,19 @@ impl Schema<'_> {
         {
             let (own, mark) = (scalar(entity, name, kind), if *optional { "" } else { "!" });
             fields.push(format!("{}: {own}{mark}", field_name(name, kind)));
-            match kind {
+            match kind.item() {
                 Kind::Reference { to, .. } if model.allows(*to, Action::Read) => {
                     let mark = if is_public(model, *to) { mark } else { "" };
                     fields.push(format!("{name}: {}{mark}", model.entity(*to).name));
                 }
                 Kind::Enum { values } if is_enum(values) => {
+                    let own = scalar(entity, name, kind.item());
                     self.add(&format!("enum {own}"), values.iter().cloned());
-                    self.comparisons(&own);
+                    if kind.is_ordered() {
+                        self.comparisons(&own);
+                    } else {
+                        self.list_filter(&own);
+                    }
                 }
                 _ => {}
             }
@@ -139,6 +195,10 @@ impl Schema<'_> {
             format!("items: [{}!]!", entity.name),
             "\"`after` for the next page, or null on the last one.\" next: String".to_owned(),
             "\"Number of objects on all pages.\" count: Int!".to_owned(),
+            format!(
+                "\"Summaries of the objects on all pages.\" groups: [{}_Group!]!",
+                entity.name
+            ),
         ];
         self.add(&format!("type {}", names.with("Page")), page);
 
@@ -151,8 +211,16 @@ impl Schema<'_> {
         let related =
             |name: &str, other: &Entity| format!("{name}: {}", Names(&other.name).with("Filter"));
         for (name, kind) in members(entity) {
-            let own = scalar(entity, name, &kind);
-            fields.push(format!("{}: {own}Filter", field_name(name, &kind)));
+            let suffix = match kind {
+                Kind::List(_) => "_ListFilter",
+                Kind::Json { .. } => "_Filter",
+                _ => "Filter",
+            };
+            fields.push(format!(
+                "{}: {}{suffix}",
+                field_name(name, &kind),
+                scalar(entity, name, kind.item())
+            ));
             if let Kind::Reference { to, .. } = kind
                 && model.allows(to, Action::Read)
             {
@@ -161,10 +229,15 @@ impl Schema<'_> {
         }
         let lists = lists(model, id).map(|(other, name)| related(name, other));
         fields.extend(lists.map(|field| format!("\"At least one object matches.\" {field}")));
+        fields.extend(
+            entity
+                .search_index()
+                .map(|_| format!("\"Words, or their beginnings.\" {SEARCH}: String")),
+        );
         self.add(&format!("input {filter}"), fields);
 
         let keys =
-            members(entity).map(|(name, kind)| format!("{}: SortOrder", field_name(name, &kind)));
+            ordered(entity).map(|(name, kind)| format!("{}: SortOrder", field_name(name, &kind)));
         self.add(
             &format!(
                 "\"Exactly one field must be set.\"\ninput {}",
@@ -190,6 +263,26 @@ impl Schema<'_> {
         let changes = writable(entity, false)
             .map(|it| format!("{}: {}", it.name, scalar(entity, &it.name, &it.kind)));
         self.add(&format!("input {}", names.with("Changes")), changes);
+        let indexes = upsert_indexes(self.model, id)
+            .into_iter()
+            .filter(|index| is_enum(&[(*index).to_owned()]));
+        self.add(
+            &format!("enum {}_Index", entity.name),
+            indexes.map(str::to_owned),
+        );
+        if self.model.allows(id, Action::Import) {
+            let own = IMPORTED.map(|system| {
+                format!(
+                    "{}: {}",
+                    system.name(),
+                    scalar(entity, system.name(), &system.kind())
+                )
+            });
+            self.add(
+                &format!("input {}_Import", entity.name),
+                own.into_iter().chain(new_fields(self.model, id, false)),
+            );
+        }
     }
 }
 
@@ -219,11 +312,25 @@ fn mutations(model: &Model, id: EntityId) -> Vec<String> {
         (Action::Create, format!("create{name}{input}: {name}")),
         (Action::Update, format!("update{name}({target}): {name}")),
         (Action::Delete, delete),
+        (
+            Action::Import,
+            format!("import{name}(input: {name}_Import!): {name}"),
+        ),
     ];
     let allowed = fields
         .into_iter()
         .filter(|(action, _)| model.allows(id, *action));
-    allowed.map(|(_, field)| field).collect()
+    let has_index = upsert_indexes(model, id)
+        .into_iter()
+        .any(|index| is_enum(&[index.to_owned()]));
+    let upsert = format!(
+        "upsert{name}(index: {name}_Index!, {}: {name}",
+        input.trim_start_matches('(')
+    );
+    allowed
+        .map(|(_, field)| field)
+        .chain((has_index && !input.is_empty()).then_some(upsert))
+        .collect()
 }
 
 fn new_fields(model: &Model, id: EntityId, is_nested: bool) -> Vec<String> {
@@ -274,6 +381,9 @@ fn scalar(entity: &Entity, name: &str, kind: &Kind) -> String {
         Kind::Decimal { .. } => "Decimal",
         Kind::Bool => "Boolean",
         Kind::Timestamp => "Timestamp",
+        Kind::Date => "Date",
+        Kind::Json { .. } => "JSON",
+        Kind::List(item) => return format!("[{}!]", scalar(entity, name, item)),
         Kind::Uuid if name != System::Id.name() => "UUID",
         Kind::Uuid | Kind::Reference { .. } => "ID",
     };

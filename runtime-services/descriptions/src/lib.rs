@@ -20,6 +20,30 @@ fn members(entity: &Entity) -> impl Iterator<Item = (&str, Kind)> {
     system.into_iter().chain(declared)
 }
 
+/// The members by which objects can be sorted and grouped.
+fn ordered(entity: &Entity) -> impl Iterator<Item = (&str, Kind)> {
+    members(entity).filter(|(_, kind)| kind.is_ordered())
+}
+
+/// The fields that have a sum.
+fn numbers(entity: &Entity) -> impl Iterator<Item = &str> {
+    let numbers = entity
+        .columns
+        .iter()
+        .filter(|column| matches!(column.kind, Kind::Int { .. } | Kind::Decimal { .. }));
+    numbers.map(|column| column.name.as_str())
+}
+
+/// The indexes by which some caller can upsert.
+fn upsert_indexes(model: &Model, id: EntityId) -> Vec<&str> {
+    let is_allowed = model.allows(id, Action::Create) && model.allows(id, Action::Update);
+    let indexes = model.entity(id).unique_indexes().filter(|_| is_allowed);
+    indexes.map(|index| index.name.as_str()).collect()
+}
+
+/// The members that only an import can set.
+const IMPORTED: [System; 3] = [System::Id, System::CreatedAt, System::UpdatedAt];
+
 /// Columns that the body of a write can have. A part cannot name its parent within the body of that
 /// parent, nor change it.
 fn writable(entity: &Entity, with_parent: bool) -> impl Iterator<Item = &Column> {

@@ -30,6 +30,7 @@ pages! {
     the_guide_api_works: "guides/api",
     the_guide_api_access_works: "guides/api-access",
     the_guide_api_changes_works: "guides/api-changes",
+    the_guide_api_data_works: "guides/api-data",
     the_guide_brokers_works: "guides/brokers",
     the_guide_caches_works: "guides/caches",
     the_guide_cdn_works: "guides/cdn",

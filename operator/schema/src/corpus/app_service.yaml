@@ -173,7 +173,7 @@ spec:
     - name: Order
       table: purchase
       fields:
-      - {name: title, type: Text, maxLength: 40, default: a, optional: true, column: label, readRoles: [staff], writeRoles: [staff], setFrom: {claim: sub}}
+      - {name: title, type: Text, maxLength: 40, default: a, list: false, locale: de, optional: true, column: label, readRoles: [staff], writeRoles: [staff], setFrom: {claim: sub}}
       - {name: length, type: Int, min: "1", max: "100"}
       - {name: state, type: Enum, values: [open, paid]}
       relations: [{name: owner, to: Customer, inverse: orders, optional: true, onDelete: Clear, column: owner_id, readRoles: [staff], writeRoles: [staff], setFrom: {claim: sub}}]
@@ -212,6 +212,7 @@ spec:
       timeout: 30s
       depth: 4
       cost: 1000
+      transactionWrites: 20
       rates: [{name: writes, requests: 10, window: 1m, per: User, path: /orders, methods: [POST]}]
       withoutCache: Refuse
       trustedProxies: [10.0.0.0/8]

@@ -9,15 +9,15 @@ pub(crate) mod write;
 use std::collections::BTreeMap;
 
 use orlop_contract::{
-    api::ApiConfig,
-    types::{Action, Column, EntityId, Kind, Model, ModelCondition, Operand},
+    api::{ApiConfig, SEARCH_CHARS_MAX},
+    types::{Action, Column, EntityId, Kind, Model, ModelCondition, Operand, SEARCH},
 };
 use serde_json::Value as Json;
 
 use crate::{
     member::{self, Member},
     predicate::{Condition, Link, Predicate},
-    request::Rejection,
+    request::{Fault, Rejection},
     selection::Selection,
     sql::schema::Schema,
     value::Value,
@@ -137,11 +137,8 @@ impl Access<'_> {
             self.check_read(entity, column)?;
         }
         let mut member = member::named(declared, name);
-        if let Some(Member {
-            kind: Kind::Enum { values },
-            column,
-            ..
-        }) = &mut member
+        if let Some(Member { kind, column, .. }) = &mut member
+            && let Some(values) = enum_values(kind)
             && let Some(recorded) = self.policy.record.column(&declared.table, column)
         {
             let others: Vec<_> = recorded
@@ -153,6 +150,32 @@ impl Access<'_> {
             values.extend(others);
         }
         Ok(member)
+    }
+
+    /// The filter `search`. `None` if the type has no index for it.
+    ///
+    /// # Errors
+    /// If the text is too long, or the caller cannot read one of the searched fields.
+    pub(crate) fn search(
+        self,
+        entity: EntityId,
+        text: &str,
+    ) -> Result<Option<Predicate>, Rejection> {
+        let Some(index) = self.model.entity(entity).search_index() else {
+            return Ok(None);
+        };
+        for field in &index.fields {
+            self.member(entity, field)?;
+        }
+        if text.chars().count() > SEARCH_CHARS_MAX || text.contains('\0') {
+            let allowed =
+                format!("must have at most {SEARCH_CHARS_MAX} characters, without U+0000");
+            return Err(Fault::parameter(SEARCH, allowed).into());
+        }
+        Ok(Some(Predicate::Search(
+            index.columns.clone(),
+            text.to_owned(),
+        )))
     }
 
     /// Finds a relation or an inverse, and the rows that the caller can read through it.
@@ -321,6 +344,14 @@ impl Access<'_> {
             self.model.entity(entity).name,
             column.name
         ))
+    }
+}
+
+fn enum_values(kind: &mut Kind) -> Option<&mut Vec<String>> {
+    match kind {
+        Kind::Enum { values } => Some(values),
+        Kind::List(item) => enum_values(item),
+        _ => None,
     }
 }
 

@@ -62,9 +62,15 @@ pub(crate) struct Target {
 }
 
 impl Access<'_> {
+    /// `action` is `Create` or `Import`.
+    ///
     /// # Errors
-    /// If no rule lets a role of the caller create objects of the type.
-    pub(crate) fn creation(self, object: &NewObject) -> Result<Vec<Check>, Rejection> {
+    /// If no rule allows it to a role of the caller.
+    pub(crate) fn creation(
+        self,
+        object: &NewObject,
+        action: Action,
+    ) -> Result<Vec<Check>, Rejection> {
         let columns = &self.model.entity(object.entity).columns;
         let value = |name: &str| {
             if name == System::Id.column() {
@@ -73,7 +79,7 @@ impl Access<'_> {
             let at = columns.iter().position(|column| column.column == name)?;
             object.values.get(at).cloned()
         };
-        let rule = self.allowed(object.entity, Action::Create)?;
+        let rule = self.allowed(object.entity, action)?;
         let mut checks = Vec::from_iter(self.present_rights(object.entity));
         checks.extend(self.references_of_new(object));
         checks.extend(self.check(object.entity, rule.with_values(&value)));

@@ -27,10 +27,14 @@ use crate::{
     member,
     predicate::Predicate,
     problem::Problem,
-    request::{Fault, Rejection, body, etag, page::Page},
+    request::{
+        Fault, Rejection, body, etag,
+        page::Page,
+        write::{Creation, Write},
+    },
     selection::{Read, Returns, Selection},
     store::{
-        Creation, Store, StoreError,
+        Store, StoreError,
         accounts::{LoginLimits, NewPassword},
     },
     value::Value,
@@ -258,11 +262,18 @@ impl Users {
         check_password(password)?;
         let (user, checks) = (object.id, access.references_of_new(&object));
         let hash = self.passwords.hash(password).await?;
-        let creation = Creation {
+        let creation = Write::Create(Creation {
+            object,
+            checks,
+            answer: Selection::positional(),
+            is_import: false,
             password_hash: Some(hash.clone()),
-            ..Creation::new(object, checks, Selection::positional())
-        };
-        Ok(self.store().create(&creation).await.map(|_| (user, hash)))
+        });
+        Ok(self
+            .store()
+            .write_alone(creation)
+            .await
+            .map(|()| (user, hash)))
     }
 
     /// Returns the user and the hash if the password is right.

@@ -37,9 +37,9 @@ impl Cache {
     /// Begins to invalidate the keys of all rows that a transaction changes. New rows need no
     /// invalidation, because the cache contains no missing rows.
     ///
-    /// Call it before the first change, also if this revision does not cache the rows: another
-    /// revision may cache them. The transaction must be READ COMMITTED and take at most 30 s,
-    /// including its commit.
+    /// Call it before the commit, also if this revision does not cache the rows: another
+    /// revision may cache them. The transaction must be READ COMMITTED, and its commit must end
+    /// within 30 s.
     ///
     /// # Errors
     /// If the database fails. A failure of the cache is not an error.

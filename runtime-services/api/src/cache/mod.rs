@@ -16,7 +16,7 @@
 //!   or the marks of writes. Only the script `entry.lua` changes it. If there is no row, the reader
 //!   stores its token, loads the row from the database, and stores the row if its token is still
 //!   there. The load must see all commits from before its start, also on a standby.
-//! - **Write.** In the transaction, under a shared lock and before any change: read the status and
+//! - **Write.** In the transaction, under a shared lock and before the commit: read the status and
 //!   mark each key. No row is stored at a marked key. Commit. Remove the mark and the cached row.
 //!   Send the response.
 //! - **The cache does not confirm a mark.** The transaction disables the cache, so it is disabled

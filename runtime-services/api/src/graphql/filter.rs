@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use orlop_contract::{
     api::{IN_MAX, LIMIT_DEFAULT},
-    types::{EntityId, Kind},
+    types::{EntityId, Kind, SEARCH},
 };
 use serde_json::Value as Json;
 
@@ -74,6 +74,13 @@ impl<'a> Filters<'a> {
         operand: &Json,
         levels: usize,
     ) -> Result<Predicate, Rejection> {
+        if name == SEARCH
+            && let Some(search) = self
+                .access
+                .search(entity, operand.as_str().unwrap_or_default())?
+        {
+            return Ok(search);
+        }
         if let Some((link, rows)) = self.access.follow(entity, name)? {
             let filter = self.parse(link.to, operand, deeper(levels)?)?;
             return Ok(Predicate::related(
@@ -151,8 +158,8 @@ fn condition(member: &Member, operator: &str, operand: &Json) -> Result<Predicat
     let is = |condition| Predicate::Is(Box::new(member.clone()), condition);
     Ok(match (operator, operand) {
         (_, Json::Null) => return Err("must not be null: use `isNull`".to_owned()),
-        ("isNull", Json::Bool(true)) => is(Condition::Null),
-        ("isNull", _) => Predicate::Not(Box::new(is(Condition::Null))),
+        ("isNull", _) => Predicate::null(member.clone(), *operand == true),
+        ("has", _) => is(Condition::Has(value(member.kind.item(), operand)?)),
         ("in", Json::Array(items)) if items.len() <= IN_MAX => {
             let values = items.iter().map(|it| value(&member.kind, it));
             Predicate::one_of(member.clone(), values.collect::<Result<_, _>>()?)

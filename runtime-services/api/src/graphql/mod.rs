@@ -23,10 +23,7 @@ use apollo_compiler::{
     validation::Valid,
 };
 use axum::http::{HeaderValue, StatusCode};
-use orlop_contract::{
-    api::graphql::Names,
-    types::{Action, EntityId},
-};
+use orlop_contract::{api::graphql::Names, types::EntityId};
 use prometheus_client::registry::Registry;
 use serde_json::{Value as Json, json};
 
@@ -34,17 +31,21 @@ use crate::{
     access::Access,
     config::Config,
     problem::Problem,
-    request::{Bounds, Rejection},
+    request::{
+        Bounds, Rejection,
+        write::{Plan, Write},
+    },
     selection::Read,
+    store::Batch,
     writes::Writes,
 };
 use documents::Documents;
-use fields::{Fields, Group};
-use plan::{Planner, Shape, Write};
+use fields::Fields;
+use plan::{Planner, Shape, Verb};
 use remote::Services;
 use response::Writer;
 
-/// Maximum number of mutations in one request. Each is a transaction of its own.
+/// Maximum number of mutations in one request.
 const MUTATIONS_MAX: usize = 20;
 
 #[derive(Debug)]
@@ -54,7 +55,7 @@ pub(crate) struct Graphql {
     documents: Documents,
     /// Fields of `Query` and of `Mutation` by their names.
     queries: HashMap<String, (EntityId, Query)>,
-    mutations: HashMap<String, (EntityId, Action)>,
+    mutations: HashMap<String, (EntityId, Verb)>,
     services: Services,
     bounds: Bounds,
 }
@@ -150,12 +151,14 @@ impl Graphql {
                 (names.one(), (id, Query::One)),
                 (names.many(), (id, Query::Many)),
             ]);
-            for (verb, action) in [
-                ("create", Action::Create),
-                ("update", Action::Update),
-                ("delete", Action::Delete),
+            for (prefix, verb) in [
+                ("create", Verb::Create),
+                ("import", Verb::Import),
+                ("update", Verb::Update),
+                ("upsert", Verb::Upsert),
+                ("delete", Verb::Delete),
             ] {
-                mutations.insert(format!("{verb}{}", entity.name), (id, action));
+                mutations.insert(format!("{prefix}{}", entity.name), (id, verb));
             }
         }
         Ok(Some(Self {
@@ -286,36 +289,44 @@ impl Graphql {
         Ok(response.data.unwrap_or_default())
     }
 
-    /// Runs the mutations one after the other. One that fails does not stop the next.
+    /// Runs the mutations one after the other. One that fails does not stop the next, unless the operation
+    /// has `@transaction`: then none takes effect, and all are null.
     async fn mutate<'a>(&'a self, run: &Run<'a>, fields: Fields<'a>) -> Result<Answer, Errors> {
-        let mutations = self
+        let (planned, shapes) = self
             .plan_mutations(run, fields)
-            .map_err(|it| run.refused(it))?;
-        let (changes, shapes): (Vec<_>, Vec<_>) = mutations.into_iter().unzip();
-        let mut writer = Writer::new();
-        for (write, (key, shape)) in changes.into_iter().zip(&shapes) {
-            let result = match write {
-                Some(Write::Create(creation)) => {
-                    run.writes.create(creation).await.map(|it| it.json)
+            .map_err(|rejection| run.refused(rejection))?;
+        let batches = if run.operation.directives.has("transaction") {
+            vec![planned]
+        } else {
+            planned.into_iter().map(|write| vec![write]).collect()
+        };
+        // A problem belongs to one write. The others of its transaction have none.
+        let mut results = Vec::new();
+        for writes in batches {
+            let (first, count) = (results.len(), writes.len());
+            match run.writes.run(Batch::of(writes)).await {
+                Ok(outcomes) => {
+                    results.extend(outcomes.into_iter().map(|outcome| Ok(outcome.json)));
                 }
-                Some(Write::Update(target, changes, answer)) => run
-                    .writes
-                    .update(target, changes, answer)
-                    .await
-                    .map(|it| it.json),
-                Some(Write::Delete(target)) => {
-                    let id = format!("\"{}\"", target.id);
-                    run.writes.delete(target).await.map(|()| id.into())
+                Err((problem, _)) if count == 0 => return Err(problem.into()),
+                Err((problem, at)) => {
+                    results.extend((0..count).map(|_| Err(None)));
+                    results[first + at.unwrap_or(0)] = Err(Some(problem));
                 }
-                None => Ok(bytes::Bytes::new()),
-            };
-            match result {
-                Ok(json) => writer.member(
+            }
+        }
+        let (mut writer, mut results) = (Writer::new(), results.into_iter());
+        for (key, shape) in &shapes {
+            let is_write = !matches!(shape, Shape::TypeName(_));
+            match is_write.then(|| results.next()).flatten() {
+                None => writer.member(key, shape, &[])?,
+                Some(Ok(json)) => writer.member(
                     key,
                     shape,
                     &[str::from_utf8(&json).map_err(Problem::internal)?],
                 )?,
-                Err(problem) => {
+                Some(Err(None)) => writer.raw(key, "null"),
+                Some(Err(Some(problem))) => {
                     problem.log();
                     writer.failed(key, &problem.or_sign_in(run.access.lacks_token()));
                 }
@@ -324,11 +335,12 @@ impl Graphql {
         self.finish(run, writer, None).await
     }
 
+    /// The writes, and the members of `data`.
     fn plan_mutations<'a>(
         &'a self,
         run: &Run<'a>,
         fields: Fields<'a>,
-    ) -> Result<Vec<Mutation<'a>>, Rejection> {
+    ) -> Result<(Vec<Write>, plan::Object<'a>), Rejection> {
         let planner = Planner::new(fields, run.access, &self.services.fields);
         let groups = planner.fields.collect(&[&run.operation.selection_set])?;
         fields::spend(
@@ -337,23 +349,21 @@ impl Graphql {
             MUTATIONS_MAX,
             "mutations",
         )?;
-        let plan = |group: &Group<'a>| match self.mutations.get(group.name()) {
-            Some((entity, action)) => {
-                let (write, shape) = planner.write(*entity, *action, group, self.bounds.depth)?;
-                Ok((Some(write), (group.key(), shape)))
-            }
-            None => Ok((None, (group.key(), Shape::TypeName("Mutation")))),
-        };
-        let mutations = groups
-            .iter()
-            .map(plan)
-            .collect::<Result<Vec<_>, Rejection>>()?;
-        let costs = mutations
-            .iter()
-            .filter_map(|(write, _)| write.as_ref())
-            .map(Write::cost);
-        self.bounds.check_cost(costs.fold(0, u64::saturating_add))?;
-        Ok(mutations)
+        let (mut plan, mut shapes) = (Plan::new(run.access), Vec::new());
+        for group in &groups {
+            let shape = match self.mutations.get(group.name()) {
+                Some(mutation) => planner.write(&mut plan, *mutation, group, self.bounds.depth)?,
+                None => Shape::TypeName("Mutation"),
+            };
+            shapes.push((group.key(), shape));
+        }
+        self.bounds.check_cost(
+            plan.writes
+                .iter()
+                .map(Write::cost)
+                .fold(0, u64::saturating_add),
+        )?;
+        Ok((plan.writes, shapes))
     }
 
     async fn finish(
@@ -369,9 +379,6 @@ impl Graphql {
         Ok(Answer { json, types })
     }
 }
-
-/// A member of `data` with its key and shape, and the write that it needs.
-type Mutation<'a> = (Option<Write>, (&'a str, Shape<'a>));
 
 fn invalid(document: &ExecutableDocument, error: &RequestError) -> Errors {
     let mut entry = json!(error.to_graphql_error(&document.sources));

@@ -7,7 +7,7 @@ use orlop_contract::{
     api::graphql::RemoteField,
     types::{Action, EntityId, System},
 };
-use serde_json::{Value as Json, json};
+use serde_json::json;
 use uuid::Uuid;
 
 use super::{
@@ -15,12 +15,15 @@ use super::{
     filter::{self, Filters},
 };
 use crate::{
-    access::{Access, Rows, write::Target},
+    access::{Access, Rows},
     member,
     predicate::Predicate,
-    request::{Fault, Rejection, body, body::Change, etag::Precondition, page::Page},
-    selection::{Read, Returns, Selection},
-    store::Creation,
+    request::{
+        Fault, Rejection,
+        page::Page,
+        write::{self, Plan},
+    },
+    selection::{Grouping, Read, Returns, Selection},
     value,
 };
 
@@ -44,6 +47,8 @@ pub(super) enum Shape<'a> {
     Items(usize, u32, Object<'a>),
     /// The position of the list, and those of the sort keys in its objects.
     Next(usize, Page, Vec<usize>),
+    /// The position of the groups, and the members of each.
+    Groups(usize, Object<'a>),
     Remote(Remote<'a>),
 }
 
@@ -58,11 +63,14 @@ pub(super) struct Remote<'a> {
     pub(super) members: Vec<(&'a str, &'a str)>,
 }
 
-#[derive(Debug)]
-pub(super) enum Write {
-    Create(Creation),
-    Update(Target, Vec<Change>, Selection),
-    Delete(Target),
+/// What a field of `Mutation` does.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Verb {
+    Create,
+    Import,
+    Update,
+    Upsert,
+    Delete,
 }
 
 #[derive(Debug)]
@@ -148,56 +156,104 @@ impl<'a> Planner<'a> {
                 "items" => Shape::Items(list, page.limit, items.next().unwrap_or_default()),
                 "next" => Shape::Next(list, page.clone(), keys.clone()),
                 "count" => Shape::Value(count),
+                "groups" => {
+                    let (grouping, object) = self.groups(entity, member)?;
+                    Shape::Groups(add_if(true, Returns::Groups(grouping))?, object)
+                }
                 _ => Shape::TypeName(group.field.ty().inner_named_type()),
             };
-            (member.key(), shape)
+            Ok((member.key(), shape))
         });
-        Ok(Shape::Inline(shapes.collect()))
+        shapes.collect::<Result<_, _>>().map(Shape::Inline)
     }
 
-    /// Plans a mutation. Its shape refers to an array with just the result of the write.
-    pub(super) fn write(
+    /// The rows are grouped by the fields that are selected in `key`. The database returns the count, the
+    /// keys and the sums of a group in one array, so all keys are planned before the first sum.
+    fn groups(
         &self,
         entity: EntityId,
-        action: Action,
+        groups: &Group<'a>,
+    ) -> Result<(Grouping, Object<'a>), Rejection> {
+        let (members, mut grouping) = (self.fields.collect(&groups.below)?, Grouping::default());
+        let plain = |member: &Group<'a>| match member.name() {
+            "count" => Shape::Value(0),
+            _ => Shape::TypeName(groups.field.ty().inner_named_type()),
+        };
+        let mut object: Object<'a> = members
+            .iter()
+            .map(|member| (member.key(), plain(member)))
+            .collect();
+        for part in ["key", "sum"] {
+            for (member, (_, shape)) in members
+                .iter()
+                .zip(&mut object)
+                .filter(|(member, _)| member.name() == part)
+            {
+                let mut values = Object::new();
+                for field in self.fields.collect(&member.below)? {
+                    if field.name() == "__typename" {
+                        values.push((
+                            field.key(),
+                            Shape::TypeName(member.field.ty().inner_named_type()),
+                        ));
+                        continue;
+                    }
+                    let (value, keys) = (
+                        filter::member(self.access, entity, field.name())?,
+                        grouping.keys.len(),
+                    );
+                    let at = if part == "key" {
+                        grouping.add_key(value)
+                    } else {
+                        grouping.add_sum(value).map(|at| keys + at)
+                    };
+                    values.push((
+                        field.key(),
+                        Shape::Value(1 + at.map_err(|detail| Fault::parameter(part, detail))?),
+                    ));
+                }
+                *shape = Shape::Inline(values);
+            }
+        }
+        Ok((grouping, object))
+    }
+
+    /// Adds a mutation to the plan. Its shape refers to an array with just the result of the write.
+    pub(super) fn write(
+        &self,
+        plan: &mut Plan<'_>,
+        (entity, verb): (EntityId, Verb),
         group: &Group<'a>,
         levels: usize,
-    ) -> Result<(Write, Shape<'a>), Rejection> {
-        let access = self.access;
-        access.allowed(entity, action)?;
-        let input = |name| {
-            let input = self.fields.argument(group, name)?;
-            // A type without fields has no input.
-            Ok::<_, Rejection>(if input.is_null() { json!({}) } else { input })
+    ) -> Result<Shape<'a>, Rejection> {
+        let argument = |name| self.fields.argument(group, name);
+        // A type without fields has no input.
+        let input =
+            |name| argument(name).map(|input| if input.is_null() { json!({}) } else { input });
+        let target = || write::target(&argument("id")?, &argument("version")?);
+        let action = match verb {
+            Verb::Create | Verb::Upsert => Action::Create,
+            Verb::Import => Action::Import,
+            Verb::Update => Action::Update,
+            Verb::Delete => Action::Delete,
         };
+        self.access.allowed(entity, action)?;
         let mut answer = Selection::positional();
         let shape = Shape::Object(0, self.object(entity, &group.below, levels, &mut answer)?);
-        if action == Action::Create {
-            let object = body::create(access, entity, &input("input")?, &mut Uuid::now_v7)?;
-            let checks = access.creation(&object)?;
-            return Ok((Write::Create(Creation::new(object, checks, answer)), shape));
-        }
-        let id = self
-            .id(group)?
-            .ok_or_else(|| Fault::parameter("id", "must be a UUID"))?;
-        let precondition = match self.fields.argument(group, "version")? {
-            Json::Null => Precondition::Exists,
-            version => {
-                let version = version
-                    .as_i64()
-                    .ok_or_else(|| Fault::parameter("version", "must be a whole number"))?;
-                Precondition::Version(vec![version])
+        match verb {
+            Verb::Create | Verb::Import => {
+                plan.create(entity, action, input("input")?, |_| Ok(answer))?;
             }
-        };
-        if action == Action::Delete {
-            return Ok((
-                Write::Delete(access.deletion(entity, id, precondition)?),
-                Shape::Value(0),
-            ));
+            Verb::Update => plan.update(entity, target()?, input("changes")?, answer)?,
+            Verb::Upsert => plan.upsert(
+                entity,
+                argument("index")?.as_str().unwrap_or_default(),
+                input("input")?,
+                answer,
+            )?,
+            Verb::Delete => return plan.delete(entity, target()?).map(|()| Shape::Value(0)),
         }
-        let changes = body::patch(access, entity, &input("changes")?)?;
-        let target = access.update(entity, id, &changes, precondition)?;
-        Ok((Write::Update(target, changes, answer), shape))
+        Ok(shape)
     }
 
     fn id(&self, group: &Group<'a>) -> Result<Option<Uuid>, Rejection> {
@@ -294,15 +350,5 @@ impl<'a> Planner<'a> {
             sent,
             members: members.iter().map(|it| (it.key(), it.name())).collect(),
         })
-    }
-}
-
-impl Write {
-    /// Largest number of objects that it can return.
-    pub(super) fn cost(&self) -> u64 {
-        match self {
-            Self::Create(Creation { answer, .. }) | Self::Update(_, _, answer) => answer.cost(),
-            Self::Delete(_) => 1,
-        }
     }
 }

@@ -4,7 +4,7 @@ use orlop_contract::api::graphql::{Names, RemoteField, RemoteType};
 use serde_json::{Map, Value as Json, value::RawValue};
 
 use super::plan::{Object, Remote, Shape};
-use crate::{problem::Problem, request::Rejection};
+use crate::{problem::Problem, request::Rejection, selection::Grouping};
 
 /// Maximum size of a response. Aliases can repeat a value many times.
 const BYTES_MAX: usize = 16 << 20;
@@ -77,6 +77,11 @@ impl<'a> Writer<'a> {
                     }
                     _ => self.push(&["null"]),
                 }
+            }
+            Shape::Groups(at, object) => {
+                let groups = value(values, *at)?;
+                Grouping::check_found(split(groups)?.len())?;
+                self.items(object, groups, u32::MAX)?;
             }
             Shape::Remote(remote) => self.gap(remote, values)?,
         }

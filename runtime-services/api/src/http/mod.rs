@@ -1,6 +1,7 @@
 //! HTTP: routes, methods and responses.
 
 mod auth;
+mod batch;
 mod graphql;
 mod read;
 mod response;
@@ -69,6 +70,8 @@ pub(crate) struct Api {
     keys: Option<Keys>,
     bounds: Bounds,
     body_bytes_max: usize,
+    /// 0 if the API has no transactions.
+    transaction_writes_max: usize,
     request_timeout: Duration,
     slots: Semaphore,
     body_bytes: Semaphore,
@@ -134,6 +137,7 @@ impl Api {
             keys: settings.cdn.as_ref().map(|cdn| Keys::new(&cdn.key_prefix)),
             bounds: Bounds::REST.or_declared(limits),
             body_bytes_max: limits.body_bytes.try_into().unwrap_or(usize::MAX),
+            transaction_writes_max: limits.transaction_writes.unwrap_or(0) as usize,
             request_timeout: Duration::from_millis(u64::from(limits.request_millis)),
             slots: Semaphore::new(REQUESTS_MAX),
             body_bytes: Semaphore::new(BODIES_BYTES_MAX),
@@ -260,7 +264,23 @@ impl Api {
             (Route::Description, &Method::GET) => Ok(self.describe(&call.head.headers)),
             (Route::Count(entity), &Method::GET) => self.count(entity, call).await,
             (Route::Description, _) => Err(Problem::method("GET, HEAD")),
-            (Route::Count(entity), _) => Err(self.other_method(entity, &[READ])),
+            (Route::Groups(entity), &Method::GET) => self.groups(entity, call).await,
+            (Route::Count(entity) | Route::Groups(entity), _) => {
+                Err(self.other_method(entity, &[READ]))
+            }
+            (Route::Transaction, _) if self.transaction_writes_max == 0 => {
+                Err(Problem::not_found())
+            }
+            (Route::Transaction, &Method::POST) => Box::pin(self.transaction(call, body)).await,
+            (Route::Upsert(entity), &Method::POST) => {
+                Box::pin(self.upsert(entity, call, body)).await
+            }
+            (Route::Import(entity), &Method::POST) => {
+                Box::pin(self.import(entity, call, body)).await
+            }
+            (Route::Transaction | Route::Upsert(_) | Route::Import(_), _) => {
+                Err(Problem::method("POST"))
+            }
             (Route::Graphql, _) => Box::pin(self.graphql(call, body)).await,
             (Route::Account(account), _) => Box::pin(self.account(account, call, body)).await,
             (Route::Collection(entity), &Method::GET) => self.list(entity, call).await,

@@ -6,6 +6,7 @@ use axum::{
 };
 use bytes::Bytes;
 use orlop_contract::types::EntityId;
+use serde_json::{Map, Value as Json, json};
 use uuid::Uuid;
 
 use super::{Api, Call, header_value, response};
@@ -16,7 +17,7 @@ use crate::{
         Fault, Rejection, etag, include,
         list::{self, List},
     },
-    selection::{Read, Returns},
+    selection::{Grouping, Read, Returns},
     store::Page,
 };
 
@@ -77,6 +78,36 @@ impl Api {
             "{{\"count\":{}}}",
             self.store.all(&reads).await?.concat()
         ));
+        let response = response::read(&call.head.headers, &etag::of_bytes(&body), body);
+        self.add_keys(response, |keys| {
+            keys.of_response(access.model, &reads[0].rows, None, None)
+        })
+    }
+
+    pub(super) async fn groups(&self, entity: EntityId, call: &Call) -> Result<Response, Problem> {
+        let access = self.access(call);
+        let (rows, grouping) = list::grouped(access, entity, call.query())?;
+        let reads = [Read {
+            rows,
+            returns: Returns::Groups(grouping.clone()),
+        }];
+        self.bounds.check_cost(reads[0].cost())?;
+        let found: Vec<Vec<Json>> = serde_json::from_str(&self.store.all(&reads).await?.concat())
+            .map_err(Problem::internal)?;
+        Grouping::check_found(found.len())?;
+        let items = found.into_iter().map(|group| {
+            let mut values = group.into_iter();
+            let count = values.next();
+            let [key, sum] = [&grouping.keys, &grouping.sums].map(|members| {
+                members
+                    .iter()
+                    .map(|member| member.name.clone())
+                    .zip(values.by_ref())
+                    .collect::<Map<_, _>>()
+            });
+            json!({"key": key, "count": count, "sum": sum})
+        });
+        let body = Bytes::from(json!({"items": items.collect::<Json>()}).to_string());
         let response = response::read(&call.head.headers, &etag::of_bytes(&body), body);
         self.add_keys(response, |keys| {
             keys.of_response(access.model, &reads[0].rows, None, None)

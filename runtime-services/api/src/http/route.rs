@@ -15,6 +15,10 @@ pub(super) enum Route {
     Account(Account),
     Collection(EntityId),
     Count(EntityId),
+    Groups(EntityId),
+    Upsert(EntityId),
+    Import(EntityId),
+    Transaction,
     Item(EntityId, Uuid),
     Unknown,
 }
@@ -61,6 +65,7 @@ impl Routes {
         let own = [
             ("openapi.json", Route::Description),
             ("graphql", Route::Graphql),
+            ("transaction", Route::Transaction),
             ("auth/sign-up", Route::Account(Account::SignUp)),
             ("auth/login", Route::Account(Account::Login)),
             ("auth/refresh", Route::Account(Account::Refresh)),
@@ -86,7 +91,13 @@ impl Routes {
         for (id, entity) in model.entities() {
             let collection = format!("{base}/{}", entity.path);
             fixed.insert(collection.clone(), Route::Collection(id));
-            fixed.insert(format!("{collection}/count"), Route::Count(id));
+            let below = [
+                ("count", Route::Count(id)),
+                ("groups", Route::Groups(id)),
+                ("upsert", Route::Upsert(id)),
+                ("import", Route::Import(id)),
+            ];
+            fixed.extend(below.map(|(name, route)| (format!("{collection}/{name}"), route)));
             paths.push((collection.clone(), format!("{collection}/{{id}}")));
         }
         Self {

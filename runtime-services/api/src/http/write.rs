@@ -1,4 +1,4 @@
-//! POST, PATCH and DELETE.
+//! Writes of one object: POST, PATCH, DELETE and an upsert.
 
 use axum::{
     body::Body,
@@ -13,8 +13,8 @@ use uuid::Uuid;
 use super::{Api, Call, header_text, header_value, media_type, response};
 use crate::{
     problem::Problem,
-    request::{Rejection, body, etag::Precondition, idempotency, include},
-    store::{Creation, idempotency::IdempotentRequest},
+    request::{Fault, Rejection, etag::Precondition, idempotency, include, write::Plan},
+    store::{Batch, Outcome, idempotency::IdempotentRequest},
 };
 
 const JSON: &str = "application/json";
@@ -27,28 +27,54 @@ impl Api {
         call: &Call,
         body: Body,
     ) -> Result<Response, Problem> {
-        let (access, headers) = (self.access(call), &call.head.headers);
+        let access = self.access(call);
         access.allowed(entity, Action::Create)?;
-        check_media_type(headers, &[JSON], JSON)?;
-        let key = idempotency_key(headers)?;
-        let bytes = self.read_body(body).await?;
-        let object = body::create(access, entity, &parse(&bytes)?, &mut Uuid::now_v7)?;
-        let answer = if object.parts.is_empty() {
-            access.selection(entity)
-        } else {
-            include::with_parts(access, entity)?
+        let collection = self.routes.collection(entity);
+        let (json, request) = self.read_once(collection, call, body).await?;
+        let mut plan = Plan::new(access);
+        plan.create(entity, Action::Create, json, |object| {
+            include::of_new(access, object)
+        })?;
+        let batch = Batch {
+            collection: collection.to_owned(),
+            request,
+            ..Batch::of(plan.writes)
         };
-        let (collection, checks) = (self.routes.collection(entity), access.creation(&object)?);
-        let creation = Creation {
-            location: format!("{collection}/{}", object.id),
-            request: key.map(|key| IdempotentRequest::new(collection, key, &bytes, access)),
-            ..Creation::new(object, checks, answer)
+        respond(self.writes.one(batch).await?)
+    }
+
+    /// `POST /products/upsert?index=sku`
+    pub(super) async fn upsert(
+        &self,
+        entity: EntityId,
+        call: &Call,
+        body: Body,
+    ) -> Result<Response, Problem> {
+        let access = self.access(call);
+        access.allowed(entity, Action::Create)?;
+        let parameters: Vec<_> = form_urlencoded::parse(call.query().as_bytes()).collect();
+        let index = match parameters.as_slice() {
+            [(name, index)] if name == "index" => index,
+            _ => {
+                return Err(Rejection::from(Fault::parameter(
+                    "index",
+                    "must be the only parameter",
+                ))
+                .into());
+            }
         };
-        let created = self.writes.create(creation).await?;
-        let mut response = response::written(StatusCode::CREATED, &created.tag, created.json)?;
-        let location = header_value(&created.location)?;
-        response.headers_mut().insert(header::LOCATION, location);
-        Ok(response)
+        let json = self.read_json(&call.head.headers, body).await?;
+        let mut plan = Plan::new(access);
+        plan.upsert(entity, index, json, access.selection(entity))?;
+        let collection = self.routes.collection(entity).to_owned();
+        respond(
+            self.writes
+                .one(Batch {
+                    collection,
+                    ..Batch::of(plan.writes)
+                })
+                .await?,
+        )
     }
 
     pub(super) async fn update(
@@ -62,12 +88,9 @@ impl Api {
         access.allowed(entity, Action::Update)?;
         check_media_type(headers, &[PATCH, JSON], PATCH)?;
         let precondition = precondition(headers)?;
-        let changes = body::patch(access, entity, &parse(&self.read_body(body).await?)?)?;
-        let target = access.update(entity, id, &changes, precondition)?;
-        let answer = access.selection(entity);
-        let row = self.writes.update(target, changes, answer.clone()).await?;
-        let tag = self.store.tag(entity, &answer, &row);
-        response::written(StatusCode::OK, &tag, row.json)
+        let (json, mut plan) = (parse(&self.read_body(body).await?)?, Plan::new(access));
+        plan.update(entity, (id, precondition), json, access.selection(entity))?;
+        respond(self.writes.one(Batch::of(plan.writes)).await?)
     }
 
     pub(super) async fn delete(
@@ -78,8 +101,9 @@ impl Api {
     ) -> Result<Response, Problem> {
         let access = self.access(call);
         access.allowed(entity, Action::Delete)?;
-        let target = access.deletion(entity, id, precondition(&call.head.headers)?)?;
-        self.writes.delete(target).await?;
+        let mut plan = Plan::new(access);
+        plan.delete(entity, (id, precondition(&call.head.headers)?))?;
+        self.writes.one(Batch::of(plan.writes)).await?;
         Ok(StatusCode::NO_CONTENT.into_response())
     }
 
@@ -92,6 +116,22 @@ impl Api {
         parse(&self.read_body(body).await?)
     }
 
+    /// Reads the JSON of a request to `route` that can have an `Idempotency-Key`.
+    pub(super) async fn read_once(
+        &self,
+        route: &str,
+        call: &Call,
+        body: Body,
+    ) -> Result<(serde_json::Value, Option<IdempotentRequest>), Problem> {
+        check_media_type(&call.head.headers, &[JSON], JSON)?;
+        let key = idempotency_key(&call.head.headers)?;
+        let bytes = self.read_body(body).await?;
+        Ok((
+            parse(&bytes)?,
+            key.map(|key| IdempotentRequest::new(route, key, &bytes, self.access(call))),
+        ))
+    }
+
     async fn read_body(&self, body: Body) -> Result<Bytes, Problem> {
         match Limited::new(body, self.body_bytes_max).collect().await {
             Ok(collected) => Ok(collected.to_bytes()),
@@ -101,6 +141,18 @@ impl Api {
             Err(error) => Err(Problem::body_incomplete(error)),
         }
     }
+}
+
+/// Status 201 with the location for a new object, and otherwise 200.
+fn respond(outcome: Outcome) -> Result<Response, Problem> {
+    if outcome.location.is_empty() {
+        return response::written(StatusCode::OK, &outcome.tag, outcome.json);
+    }
+    let mut response = response::written(StatusCode::CREATED, &outcome.tag, outcome.json)?;
+    response
+        .headers_mut()
+        .insert(header::LOCATION, header_value(&outcome.location)?);
+    Ok(response)
 }
 
 fn parse(bytes: &[u8]) -> Result<serde_json::Value, Problem> {

@@ -15,6 +15,8 @@ use crate::{access::Access, value::Value};
 pub(crate) struct NewObject {
     pub(crate) entity: EntityId,
     pub(crate) id: Uuid,
+    /// `createdAt` and `updatedAt` of an import. Otherwise both are the present time.
+    pub(crate) times: Vec<(System, Value)>,
     /// Value of each column, in the order of the entity.
     pub(crate) values: Vec<Value>,
     /// Parts, grouped by entity.
@@ -49,6 +51,47 @@ pub(crate) fn create(
         Some(object) if parser.faults.is_empty() => Ok(object),
         _ => Err(Rejection::Body(parser.faults)),
     }
+}
+
+/// Parses an object of an import, which can also have `id`, `createdAt` and `updatedAt`.
+///
+/// # Errors
+/// As [`create`].
+pub(crate) fn import(
+    access: Access<'_>,
+    entity: EntityId,
+    mut json: Json,
+) -> Result<NewObject, Rejection> {
+    let mut take = |system: System| {
+        let sent = json
+            .as_object_mut()
+            .and_then(|members| members.remove(system.name()));
+        let value = sent
+            .map(|sent| Value::from_json(&system.kind(), &sent))
+            .transpose();
+        value.map_err(|detail| Fault::pointer(format!("/{}", system.name()), detail))
+    };
+    let (mut id, created, updated) = (
+        take(System::Id)?,
+        take(System::CreatedAt)?,
+        take(System::UpdatedAt)?,
+    );
+    let times = [
+        (System::CreatedAt, created.clone()),
+        (System::UpdatedAt, updated.or(created)),
+    ];
+    // The first id is that of the object, and the others are for its parts.
+    let mut new_id = || match id.take() {
+        Some(Value::Uuid(own)) => own,
+        _ => Uuid::now_v7(),
+    };
+    Ok(NewObject {
+        times: times
+            .into_iter()
+            .filter_map(|(system, time)| Some((system, time?)))
+            .collect(),
+        ..create(access, entity, &json, &mut new_id)?
+    })
 }
 
 /// Parses the body of a PATCH.
@@ -142,6 +185,7 @@ impl Parser<'_> {
         Some(NewObject {
             entity: id,
             id: own_id,
+            times: Vec::new(),
             values,
             parts,
         })

@@ -5,7 +5,7 @@ use orlop_contract::{
     types::EntityId,
 };
 
-use super::{Bounds, Fault, Rejection, page::Page};
+use super::{Bounds, Fault, Rejection, body::NewObject, page::Page};
 use crate::{
     access::Access,
     selection::{Read, Returns, Selection},
@@ -33,11 +33,22 @@ pub(crate) fn parse(
     select(access, from, &paths, &mut 0)
 }
 
+/// The answer to a creation. It includes the parts if the body had any.
+///
+/// # Errors
+/// As [`with_parts`].
+pub(crate) fn of_new(access: Access<'_>, object: &NewObject) -> Result<Selection, Rejection> {
+    if object.parts.is_empty() {
+        return Ok(access.selection(object.entity));
+    }
+    with_parts(access, object.entity)
+}
+
 /// The members of a type and all its parts at all depths, as in the response to a POST.
 ///
 /// # Errors
 /// None: the parts of an object have no rules of their own.
-pub(crate) fn with_parts(access: Access<'_>, of: EntityId) -> Result<Selection, Rejection> {
+fn with_parts(access: Access<'_>, of: EntityId) -> Result<Selection, Rejection> {
     let mut selection = access.selection(of);
     for (_, _, name) in access.model.parts(of) {
         add(access, &mut selection, of, name, |part| {

@@ -2,7 +2,7 @@
 
 use orlop_contract::{
     api::{IN_MAX, LIMIT_DEFAULT, SORT_MAX},
-    types::{EntityId, Kind},
+    types::{EntityId, Kind, SEARCH},
 };
 
 use super::{
@@ -13,7 +13,7 @@ use crate::{
     access::{Access, Rows},
     member::Member,
     predicate::{Comparison, Condition, Predicate},
-    selection::Selection,
+    selection::{Grouping, Selection},
     value::Value,
 };
 
@@ -94,6 +94,35 @@ pub(crate) fn filtered(
     Ok(rows.and(parser.finish()?))
 }
 
+/// Parses a query with filters, and with the fields of `by` and of `sum`.
+///
+/// # Errors
+/// As [`List::parse`].
+pub(crate) fn grouped(
+    access: Access<'_>,
+    entity: EntityId,
+    query: &str,
+) -> Result<(Rows, Grouping), Rejection> {
+    let rows = access.rows(entity)?;
+    let (mut parser, mut grouping) = (Parser::new(access, entity), Grouping::default());
+    for (parameter, value) in form_urlencoded::parse(query.as_bytes()) {
+        let add = match parameter.as_ref() {
+            "by" => Grouping::add_key,
+            "sum" => Grouping::add_sum,
+            name => {
+                parser.filter(name, &value)?;
+                continue;
+            }
+        };
+        for name in value.split(',').take(IN_MAX) {
+            if let Some(member) = parser.member(&parameter, name)? {
+                parser.keep(&parameter, add(&mut grouping, member));
+            }
+        }
+    }
+    Ok((rows.and(parser.finish()?), grouping))
+}
+
 /// Collects filters and faults. Its methods fail only if the caller cannot read a field.
 struct Parser<'a> {
     access: Access<'a>,
@@ -145,6 +174,12 @@ impl<'a> Parser<'a> {
     }
 
     fn filter(&mut self, parameter: &str, text: &str) -> Result<(), Rejection> {
+        if parameter == SEARCH
+            && let Some(search) = self.access.search(self.entity, text)?
+        {
+            self.add(parameter, search);
+            return Ok(());
+        }
         let (name, operator) = match parameter.split_once('.') {
             Some((name, operator)) => (name, Some(operator)),
             None => (parameter, None),
@@ -152,14 +187,17 @@ impl<'a> Parser<'a> {
         if let Some(member) = self.member(parameter, name)?
             && let Some(condition) = self.keep(parameter, condition(&member.kind, operator, text))
         {
-            if self.filters.len() == FILTERS_MAX {
-                let detail = format!("at most {FILTERS_MAX} filters are allowed");
-                self.faults.push(Fault::parameter(name, detail));
-            }
-            self.filters
-                .push(Predicate::Is(Box::new(member), condition));
+            self.add(name, Predicate::Is(Box::new(member), condition));
         }
         Ok(())
+    }
+
+    fn add(&mut self, name: &str, filter: Predicate) {
+        if self.filters.len() == FILTERS_MAX {
+            let detail = format!("at most {FILTERS_MAX} filters are allowed");
+            self.faults.push(Fault::parameter(name, detail));
+        }
+        self.filters.push(filter);
     }
 }
 
@@ -170,10 +208,16 @@ fn condition(kind: &Kind, operator: Option<&str>, text: &str) -> Result<Conditio
             let values = split(text)?.into_iter().map(|text| value(kind, &text));
             Condition::In(values.collect::<Result<_, _>>()?)
         }
+        Some("isNull") if text == "true" => Condition::Null,
+        Some("isNull") if text == "false" => Condition::NotNull,
+        Some("isNull") => return Err("must be true or false".to_owned()),
+        Some("has") if matches!(kind, Kind::List(_)) => Condition::Has(value(kind.item(), text)?),
         Some("ne") => Condition::NotEqual(value(kind, text)?),
         Some(other) => {
             let comparison = Comparison::named(other);
-            let comparison = comparison.ok_or("the operators are ne, lt, lte, gt, gte and in")?;
+            let comparison = comparison.ok_or(
+                "the operators are ne, lt, lte, gt, gte, in and isNull, and has for a list",
+            )?;
             Condition::Compare(comparison, value(kind, text)?)
         }
     })
@@ -356,7 +400,7 @@ mod tests {
             [
                 "must be 1 to 200",
                 "`Product` has no field `color`",
-                "the operators are ne, lt, lte, gt, gte and in",
+                "the operators are ne, lt, lte, gt, gte, in and isNull, and has for a list",
                 "must be a whole number",
                 "must be the `next` of a list with the same sort",
             ]

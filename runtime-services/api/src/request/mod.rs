@@ -6,6 +6,7 @@ pub(crate) mod idempotency;
 pub(crate) mod include;
 pub(crate) mod list;
 pub(crate) mod page;
+pub(crate) mod write;
 
 use orlop_contract::api::{ApiLimits, REST_DEPTH};
 

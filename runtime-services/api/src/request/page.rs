@@ -123,6 +123,12 @@ pub(crate) fn check_limit(limit: Option<u32>) -> Result<u32, String> {
 /// # Errors
 /// What is allowed.
 pub(crate) fn check_sort(keys: &[SortKey]) -> Result<(), String> {
+    if let Some(key) = keys.iter().find(|key| !key.member.kind.is_ordered()) {
+        return Err(format!(
+            "`{}` must not be a Json or a list",
+            key.member.name
+        ));
+    }
     if keys.len() > SORT_MAX {
         return Err(format!("at most {SORT_MAX} fields are allowed"));
     }

@@ -3,12 +3,12 @@
 //! It is the truth about the tables. The API's record can be older or newer, for example after a
 //! column was dropped by hand.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use orlop_contract::types::{ColumnType, System};
 use serde::Deserialize;
 
-use super::schema::Schema;
+use super::{schema::Schema, text};
 
 /// Returns a [`Catalogue`] as JSON. The parameter is the name of the schema. It locks no table, so it
 /// also answers while one is changed.
@@ -30,7 +30,9 @@ select json_strip_nulls(json_build_object(
     'references', (select json_agg(json_build_object('name', conname, 'table', t.relname,
             'to', target.relname, 'isValidated', convalidated) order by pg_constraint.oid)
         from pg_constraint join relations t on t.oid = conrelid
-        join pg_class target on target.oid = confrelid where contype = 'f')
+        join pg_class target on target.oid = confrelid where contype = 'f'),
+    'collations', (select json_agg(collname) from pg_collation
+        where collnamespace = (select oid from pg_namespace where nspname = $1) and collname like 'orlop%')
 ))::text";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -41,6 +43,7 @@ pub(crate) struct Catalogue {
     /// The table of each index. An index whose construction has not ended is left out.
     pub(crate) indexes: BTreeMap<String, String>,
     pub(crate) references: Vec<Reference>,
+    collations: BTreeSet<String>,
 }
 
 pub(crate) type Columns = BTreeMap<String, StoredColumn>;
@@ -69,13 +72,24 @@ pub(crate) struct Reference {
 impl Catalogue {
     /// Whether all tables and columns exist that the statements for the declared types use.
     pub(crate) fn can_answer(&self, declared: &Schema) -> bool {
-        declared.tables.iter().all(|(name, table)| {
-            self.tables.get(name).is_some_and(|stored| {
-                let mut columns = table.columns.iter();
-                missing_system_column(stored).is_none()
-                    && columns.all(|(name, column)| has(stored, name, column.kind))
+        self.missing_locales(declared).is_empty()
+            && declared.tables.iter().all(|(name, table)| {
+                self.tables.get(name).is_some_and(|stored| {
+                    let mut columns = table.columns.iter();
+                    missing_system_column(stored).is_none()
+                        && columns.all(|(name, column)| has(stored, name, column.kind))
+                })
             })
-        })
+    }
+
+    /// The locales whose collation does not exist, each collation once.
+    pub(crate) fn missing_locales<'a>(&self, declared: &'a Schema) -> Vec<&'a String> {
+        let mut known = self.collations.clone();
+        declared
+            .locales
+            .iter()
+            .filter(|locale| known.insert(text::collation_name(locale)))
+            .collect()
     }
 
     pub(super) fn reference(&self, table: &str, name: &str) -> Option<&Reference> {
@@ -120,6 +134,9 @@ impl StoredColumn {
             "int8" => "bigint",
             "int4" => "integer",
             "bool" => "boolean",
+            "_text" => "text[]",
+            "_int8" => "bigint[]",
+            "_uuid" => "uuid[]",
             other => other,
         }
     }

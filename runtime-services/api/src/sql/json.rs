@@ -1,11 +1,11 @@
 //! JSON of objects, built by PostgreSQL in the statement that reads them.
 
-use orlop_contract::types::Kind;
+use orlop_contract::{api::GROUPS_MAX, types::Kind};
 
-use super::{Builder, rows::Origin};
+use super::{Builder, rows::Origin, text};
 use crate::{
     member::Member,
-    selection::{Form, Output, Read, Returns, Selection},
+    selection::{Form, Grouping, Output, Read, Returns, Selection},
 };
 
 impl Builder<'_> {
@@ -38,6 +38,13 @@ impl Builder<'_> {
             Returns::Object(selection) => (self.object(selection, &alias), None),
             Returns::List(page, selection) => (self.object(selection, &alias), Some(page)),
             Returns::Count => ("count(*)".to_owned(), None),
+            Returns::Groups(grouping) => {
+                return groups(
+                    grouping,
+                    &alias,
+                    &self.rows(&read.rows, &alias, origin, None),
+                );
+            }
         };
         let rows = self.rows(&read.rows, &alias, origin, page);
         match page {
@@ -45,6 +52,43 @@ impl Builder<'_> {
             None => format!("(select {value} {rows})"),
         }
     }
+}
+
+/// An array for each group: its number of rows, its keys and its sums. There is one group more than
+/// allowed if there are too many. A sum is a text, because it can exceed what a number in JSON keeps.
+fn groups(grouping: &Grouping, alias: &str, rows: &str) -> String {
+    let keys = grouping.keys.iter().map(|member| scalar(alias, member));
+    let sums = grouping
+        .sums
+        .iter()
+        .map(|member| format!("coalesce(sum({alias}.\"{}\"), 0)::text", member.column));
+    let values: Vec<_> = ["count(*)".to_owned()]
+        .into_iter()
+        .chain(keys)
+        .chain(sums)
+        .collect();
+    let mut end = String::new();
+    if !grouping.keys.is_empty() {
+        let columns = grouping
+            .keys
+            .iter()
+            .map(|member| format!("{alias}.\"{}\"", member.column));
+        let order = grouping
+            .keys
+            .iter()
+            .zip(columns.clone())
+            .map(|(member, column)| text::collated(column, member.locale.as_deref()));
+        let [columns, order] =
+            [columns.collect::<Vec<_>>(), order.collect()].map(|keys| keys.join(", "));
+        end = format!(
+            " group by {columns} order by {order} limit {}",
+            GROUPS_MAX + 1
+        );
+    }
+    format!(
+        "array_to_json(array(select json_build_array({}) {rows}{end}))",
+        values.join(", ")
+    )
 }
 
 /// `store::json` writes the same text for the rows of lists.

@@ -4,7 +4,7 @@
 //! index holds only the first characters of each text. A unique index also holds a hash of longer
 //! texts.
 
-use orlop_contract::types::{Column, Entity, Kind, ModelIndex};
+use orlop_contract::types::{Column, Entity, IndexKind, Kind, ModelIndex};
 
 /// Maximum size of an entry with pages of 8 KiB (`BTMaxItemSize` in PostgreSQL).
 const ENTRY_BYTES_MAX: usize = 2_704;
@@ -54,7 +54,7 @@ pub(crate) fn of_column(entity: &Entity, column: &Column) -> Option<usize> {
     let index = entity
         .indexes
         .iter()
-        .filter(|index| position(index).is_some())
+        .filter(|index| index.kind != IndexKind::Search && position(index).is_some())
         .min_by_key(|index| position(index))?;
     of_index(entity, index)
 }

@@ -199,7 +199,7 @@ impl Plan<'_> {
         }
         let mut merged = TableColumn {
             default: recorded.and_then(|recorded| recorded.default.clone()),
-            ..declared.clone()
+            ..declared.clone().for_record()
         };
         if let Some(recorded) = recorded {
             merged.nullable &= recorded.nullable;

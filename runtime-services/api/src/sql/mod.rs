@@ -10,6 +10,7 @@ pub(crate) mod migration;
 mod rows;
 pub(crate) mod schema;
 pub(crate) mod select;
+pub(crate) mod text;
 pub(crate) mod write;
 
 use orlop_contract::types::{Kind, Model};
@@ -57,13 +58,16 @@ impl<'a> Builder<'a> {
         format!("t{}", self.aliases - 1)
     }
 
-    /// Adds a parameter and returns its placeholder, such as `$1`. A Decimal is sent as text, which
-    /// is exact and needs no binary format of its own.
+    /// Adds a parameter and returns its placeholder, such as `$1`. Some kinds are sent as text,
+    /// which is exact and needs no binary format of its own.
     fn parameter(&mut self, kind: &Kind, value: Value) -> String {
         self.parameters.push((value, parameter_type(kind)));
         let cast = match kind {
-            Kind::Decimal { .. } => "::text::numeric",
-            _ => "",
+            Kind::Decimal { .. } | Kind::Date | Kind::Json { .. } => {
+                format!("::text::{}", kind.column_type().as_str())
+            }
+            Kind::List(_) => format!("::text[]::{}", kind.column_type().as_str()),
+            _ => String::new(),
         };
         format!("${}{cast}", self.parameters.len())
     }

@@ -1,8 +1,8 @@
 //! The rows of a type: one function produces them for every kind of read.
 
-use orlop_contract::types::{Entity, EntityId, Kind, System};
+use orlop_contract::types::{Entity, EntityId, IndexKind, Kind, System};
 
-use super::Builder;
+use super::{Builder, text};
 use crate::{
     access::Rows,
     member::Member,
@@ -86,6 +86,16 @@ impl Builder<'_> {
             }
             Predicate::Not(operand) => format!("({}) is not true", self.predicate(alias, operand)),
             Predicate::Is(member, condition) => self.condition(alias, member, condition),
+            Predicate::Search(columns, words) => {
+                let words = self.parameter(
+                    &Kind::Text {
+                        max_length: words.len(),
+                    },
+                    Value::Text(words.clone()),
+                );
+                let columns = columns.iter().map(|column| format!("{alias}.\"{column}\""));
+                format!("{} @@ {}", text::document(columns), text::query(&words))
+            }
             Predicate::Related(link, predicate) => {
                 let other = self.alias();
                 let mut conditions = vec![join(alias, link, &other)];
@@ -127,7 +137,12 @@ impl Builder<'_> {
                 };
                 self.comparison(alias, member, operator, value)
             }
+            Condition::Has(value) => {
+                let value = self.parameter(member.kind.item(), value.clone());
+                format!("{alias}.\"{}\" @> array[{value}]", member.column)
+            }
             Condition::Null => is_null(alias, member),
+            Condition::NotNull => format!("not {}", is_null(alias, member)),
         }
     }
 
@@ -232,7 +247,8 @@ impl Builder<'_> {
 fn is_indexed(entity: &Entity, member: &Member) -> bool {
     let mut indexes = entity.indexes.iter();
     matches!(member.kind, Kind::Reference { .. })
-        || indexes.any(|index| index.columns.contains(&member.column))
+        || indexes
+            .any(|index| index.kind != IndexKind::Search && index.columns.contains(&member.column))
 }
 
 pub(super) fn order(alias: &str, sort: &[SortKey]) -> String {
@@ -267,10 +283,12 @@ fn index_keys(alias: &str, member: &Member) -> Vec<String> {
 }
 
 fn with_prefix(member: &Member, expression: String) -> Vec<String> {
-    match member.key_prefix {
-        Some(characters) => vec![format!("left({expression}, {characters})"), expression],
-        None => vec![expression],
-    }
+    let prefix = member
+        .key_prefix
+        .map(|characters| format!("left({expression}, {characters})"));
+    let keys = prefix.into_iter().chain([expression]);
+    keys.map(|key| text::collated(key, member.locale.as_deref()))
+        .collect()
 }
 
 fn row_comparison(keys: &[String], operator: &str, values: &[String]) -> String {

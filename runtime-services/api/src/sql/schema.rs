@@ -7,7 +7,7 @@ use orlop_contract::types::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::key_prefix;
+use super::{key_prefix, text};
 use crate::request::etag;
 
 /// All tables of one API.
@@ -17,6 +17,9 @@ use crate::request::etag;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Schema {
     pub(crate) tables: BTreeMap<String, Table>,
+    /// The locales that need a collation.
+    #[serde(skip)]
+    pub(crate) locales: BTreeSet<String>,
 }
 
 /// Table without the columns that every table has.
@@ -51,28 +54,49 @@ pub(crate) struct TableIndex {
     /// Columns in which null comes before all values. In the others it comes last.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) nulls_first: BTreeSet<String>,
+    /// Columns that are sorted as in a language.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) locales: BTreeMap<String, String>,
+    /// The key of an inverted index (GIN), which finds the words of texts or the values of a list.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) inverted: Option<String>,
+}
+
+impl TableColumn {
+    /// The column as the record has it. Released versions cannot start if the record has a type that they
+    /// do not know. Later ones take the type from the catalogue, so the record calls such a column a text.
+    pub(super) fn for_record(self) -> Self {
+        use ColumnType::{Bigint, Boolean, Numeric, Text, Timestamptz, Uuid};
+        let is_released = matches!(self.kind, Bigint | Boolean | Numeric | Timestamptz | Uuid);
+        let kind = if is_released { self.kind } else { Text };
+        Self { kind, ..self }
+    }
 }
 
 impl TableIndex {
-    /// The keys in `create index`.
+    /// What follows the name of the table in `create index`.
     pub(super) fn keys(&self) -> String {
+        if let Some(key) = &self.inverted {
+            return format!("using gin ({key})");
+        }
         let key = |column: &String| {
             let nulls = if self.nulls_first.contains(column) {
                 " nulls first"
             } else {
                 ""
             };
-            match self.prefixes.get(column) {
-                Some(characters) => format!("left(\"{column}\", {characters}){nulls}"),
-                None => format!("\"{column}\"{nulls}"),
-            }
+            let value = match self.prefixes.get(column) {
+                Some(characters) => format!("left(\"{column}\", {characters})"),
+                None => format!("\"{column}\""),
+            };
+            text::collated(value, self.locales.get(column).map(String::as_str)) + nulls
         };
         let mut keys: Vec<_> = self.columns.iter().map(key).collect();
         if self.unique {
             let prefixes = self.prefixes.iter();
             keys.extend(prefixes.map(|(column, characters)| hash_of_long(column, *characters)));
         }
-        keys.join(", ")
+        format!("({})", keys.join(", "))
     }
 }
 
@@ -100,7 +124,15 @@ impl Schema {
                 (entity.table.clone(), table)
             })
             .collect();
-        Self { tables }
+        let entities = || model.entities().map(|(_, entity)| entity);
+        let of_columns = entities()
+            .flat_map(|entity| &entity.columns)
+            .filter_map(|column| column.locale.clone());
+        let of_searches = entities()
+            .filter_map(Entity::search_index)
+            .map(|_| text::NEUTRAL.to_owned());
+        let locales = of_columns.chain(of_searches).collect();
+        Self { tables, locales }
     }
 
     pub(crate) fn column(&self, table: &str, column: &str) -> Option<&TableColumn> {
@@ -135,6 +167,29 @@ pub(crate) fn reference_name(table: &str, column: &str) -> String {
 /// rows with equal values would have to be sorted. PostgreSQL reads an index in both directions, but
 /// lists have null last in both. So optional fields need a second index, in which null comes first.
 fn indexes_of(entity: &Entity, index: &ModelIndex) -> Vec<(String, TableIndex)> {
+    let members = || {
+        entity
+            .columns
+            .iter()
+            .filter(|column| index.columns.contains(&column.column))
+    };
+    let names = || index.columns.iter().map(|column| format!("\"{column}\""));
+    let inverted = match index.kind {
+        IndexKind::Search => Some(text::document(names())),
+        _ => names()
+            .next()
+            .filter(|_| members().any(|column| matches!(column.kind, Kind::List(_)))),
+    };
+    if inverted.is_some() {
+        return vec![named(
+            entity,
+            TableIndex {
+                columns: index.columns.clone(),
+                inverted,
+                ..TableIndex::default()
+            },
+        )];
+    }
     let prefixes = key_prefix::of_index(entity, index).map(|characters| {
         key_prefix::texts(entity, index)
             .map(|column| (column.clone(), characters))
@@ -145,11 +200,13 @@ fn indexes_of(entity: &Entity, index: &ModelIndex) -> Vec<(String, TableIndex)> 
         prefixes: prefixes.unwrap_or_default(),
         ..TableIndex::default()
     };
-    let optional = entity
-        .columns
-        .iter()
-        .filter(|column| column.optional && index.columns.contains(&column.column));
-    let optional: BTreeSet<_> = optional.map(|column| column.column.clone()).collect();
+    let optional: BTreeSet<_> = members()
+        .filter(|column| column.optional)
+        .map(|column| column.column.clone())
+        .collect();
+    let locales: BTreeMap<_, _> = members()
+        .filter_map(|column| Some((column.column.clone(), column.locale.clone()?)))
+        .collect();
     let mut indexes = Vec::new();
     if index.kind == IndexKind::Unique {
         let unique = TableIndex {
@@ -157,11 +214,12 @@ fn indexes_of(entity: &Entity, index: &ModelIndex) -> Vec<(String, TableIndex)> 
             ..ordered.clone()
         };
         indexes.push((unique_index_name(entity, index), unique));
-        // Only rows with a null can have equal values.
-        if optional.is_empty() {
+        // Only rows with a null can have equal values. A new locale must not replace the constraint.
+        if optional.is_empty() && locales.is_empty() {
             return indexes;
         }
     }
+    ordered.locales = locales;
     let id = System::Id.column().to_owned();
     if !ordered.columns.contains(&id) && key_prefix::has_room_for_id(entity, index) {
         ordered.columns.push(id);
@@ -170,13 +228,20 @@ fn indexes_of(entity: &Entity, index: &ModelIndex) -> Vec<(String, TableIndex)> 
         nulls_first: optional,
         ..ordered.clone()
     });
-    // The name follows from the keys, so two revisions never mean different indexes by one name.
-    indexes.extend([ordered].into_iter().chain(descending).map(|definition| {
-        let hash = etag::fingerprint(definition.keys().as_bytes());
-        let first = definition.columns.first().map_or("", String::as_str);
-        (identifier(&entity.table, first, &hash[..8]), definition)
-    }));
+    indexes.extend(
+        [ordered]
+            .into_iter()
+            .chain(descending)
+            .map(|definition| named(entity, definition)),
+    );
     indexes
+}
+
+/// The name follows from the keys, so two revisions never mean different indexes by one name.
+fn named(entity: &Entity, definition: TableIndex) -> (String, TableIndex) {
+    let hash = etag::fingerprint(definition.keys().as_bytes());
+    let first = definition.columns.first().map_or("", String::as_str);
+    (identifier(&entity.table, first, &hash[..8]), definition)
 }
 
 /// SHA-256 of a text that is longer than its prefix, so that only equal texts have equal keys.
@@ -225,7 +290,7 @@ fn truncated(name: String) -> String {
 }
 
 fn table_column(model: &Model, column: &Column) -> TableColumn {
-    let (references, values) = match &column.kind {
+    let (references, values) = match column.kind.item() {
         Kind::Reference { to, .. } => (Some(model.entity(*to).table.clone()), BTreeSet::new()),
         Kind::Enum { values } => (None, values.iter().cloned().collect()),
         _ => (None, BTreeSet::new()),
@@ -241,7 +306,8 @@ fn table_column(model: &Model, column: &Column) -> TableColumn {
 
 fn literal(default: &Literal) -> String {
     match default {
-        Literal::Text(text) => quoted(text),
+        Literal::Text(text) | Literal::Json(text) => quoted(text),
+        Literal::EmptyList => quoted("{}"),
         Literal::Int(number) => number.to_string(),
         Literal::Decimal(number) => number.to_string(),
         Literal::Bool(boolean) => boolean.to_string(),

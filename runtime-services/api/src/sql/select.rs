@@ -63,13 +63,14 @@ pub(crate) fn all(model: &Model, reads: &[Read]) -> Sql {
     builder.finish(text)
 }
 
-/// A Decimal is read as text, which is exact.
+/// A Decimal is read as text, which is exact. Rarer kinds are read as their JSON.
 fn value(alias: &str, member: &Member) -> String {
-    let cast = match member.kind {
-        Kind::Decimal { .. } => "::text",
-        _ => "",
-    };
-    format!("{alias}.\"{}\"{cast}", member.column)
+    let column = format!("{alias}.\"{}\"", member.column);
+    match member.kind {
+        Kind::Decimal { .. } => format!("{column}::text"),
+        Kind::Date | Kind::Json { .. } | Kind::List(_) => format!("to_json({column})::text"),
+        _ => column,
+    }
 }
 
 #[cfg(test)]

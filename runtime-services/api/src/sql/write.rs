@@ -31,9 +31,15 @@ pub(crate) fn insert(
     let declared = model.entity(entity);
     let mut builder = Builder::new(model);
     let mut columns = vec!["id"];
+    // Only a single object has its own times.
+    let times = objects.iter().flat_map(|object| &object.times);
+    columns.extend(times.map(|(system, _)| system.column()));
     columns.extend(declared.columns.iter().map(|it| it.column.as_str()));
     let rows = objects.iter().map(|object| {
         let mut values = vec![builder.parameter(&Kind::Uuid, Value::Uuid(object.id))];
+        for (_, time) in &object.times {
+            values.push(builder.parameter(&Kind::Timestamp, time.clone()));
+        }
         for (column, value) in declared.columns.iter().zip(&object.values) {
             values.push(builder.parameter(&column.kind, value.clone()));
         }

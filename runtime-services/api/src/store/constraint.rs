@@ -29,6 +29,12 @@ impl Constraints {
     pub(super) fn of(model: &Model) -> Self {
         let mut all = Self::default();
         for (_, entity) in model.entities() {
+            // PostgreSQL shortens the name of the table to make room for the suffix.
+            let duplicate = format!("another {} has the same id", entity.name);
+            all.constraints.insert(
+                format!("{:.58}_pkey", entity.table),
+                Constraint::Unique { duplicate },
+            );
             for index in entity
                 .indexes
                 .iter()

@@ -5,16 +5,16 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use deadpool_postgres::{Client, Transaction};
+use deadpool_postgres::Transaction;
 use orlop_contract::types::{EntityId, EventOn, OnDelete};
-use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{
     Store, StoreError,
     executor::Executor,
     publish::publish,
-    write::{roll_back, written},
+    transaction::{Outcome, Progress},
+    write::written,
 };
 use crate::{access::write::Target, sql::write};
 
@@ -33,20 +33,17 @@ struct Reach<'a> {
 
 impl Store {
     /// Deletes an object if the access rules and the precondition allow it.
-    pub(crate) async fn delete(&self, target: &Target) -> Result<(), StoreError> {
-        self.repeat(|client, deadline| self.try_delete(client, deadline, target))
-            .await
-    }
-
-    async fn try_delete(
+    pub(super) async fn delete(
         &self,
-        mut client: Client,
-        deadline: Instant,
+        transaction: &Transaction<'_>,
         target: &Target,
-    ) -> Result<(), StoreError> {
-        let transaction = client.transaction().await?;
-        self.lock(&transaction, target).await?;
-        let reach = self.lock_reach(&transaction, target).await?;
+        progress: &mut Progress,
+    ) -> Result<Outcome, StoreError> {
+        self.lock(transaction, target).await?;
+        let reach = self
+            .lock_reach(transaction, target, &mut progress.reached)
+            .await?;
+        self.change(transaction, &reach).await?;
         let cleared = reach.cleared.iter().map(|((entity, _), ids)| (entity, ids));
         let all = reach
             .deleted
@@ -54,14 +51,14 @@ impl Store {
             .map(|(entity, ids)| (entity, ids))
             .chain(cleared);
         let keys = all.flat_map(|(entity, ids)| ids.iter().filter_map(|id| self.key(*entity, *id)));
-        let keys = keys.map(|(key, _)| key).collect();
-        let invalidation = self.cache.invalidate(&transaction, keys).await?;
-        if let Err(error) = self.change(&transaction, &reach).await {
-            return Err(roll_back(transaction, invalidation, error).await);
-        }
-        let commit = self.commits.send(transaction).await;
-        self.finish(client, deadline, commit, Some(invalidation))
-            .await
+        progress
+            .keys
+            .get_or_insert_default()
+            .extend(keys.map(|(key, _)| key));
+        Ok(Outcome {
+            json: format!("\"{}\"", target.id).into(),
+            ..Outcome::default()
+        })
     }
 
     /// Nothing can begin to refer to a locked row, so the result is complete.
@@ -69,10 +66,10 @@ impl Store {
         &self,
         transaction: &Transaction<'_>,
         target: &Target,
+        reached: &mut usize,
     ) -> Result<Reach<'_>, StoreError> {
         let first = (target.rows.entity(), target.id);
-        let (mut reach, mut seen, mut left) =
-            (Reach::default(), BTreeSet::from([first]), REACHED_MAX);
+        let (mut reach, mut seen) = (Reach::default(), BTreeSet::from([first]));
         // The loop ends, also in a cycle of references, because each row is queued once.
         let mut queue = VecDeque::from([(first.0, vec![first.1])]);
         while let Some((entity, ids)) = queue.pop_front() {
@@ -96,11 +93,9 @@ impl Store {
                     .collect::<Result<Vec<Uuid>, _>>()?;
                 let is_deleted = column.on_delete == OnDelete::Delete;
                 found.retain(|id| !is_deleted || seen.insert((other, *id)));
-                if is_counted {
-                    left = left
-                        .checked_sub(found.len())
-                        .filter(|_| rows.len() <= REACHED_MAX)
-                        .ok_or_else(too_many)?;
+                *reached += if is_counted { found.len() } else { 0 };
+                if *reached > REACHED_MAX || is_counted && rows.len() > REACHED_MAX {
+                    return Err(too_many());
                 }
                 if !is_deleted {
                     reach

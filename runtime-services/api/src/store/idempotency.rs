@@ -10,7 +10,7 @@ use deadpool_postgres::{Pool, Transaction};
 use sha2::{Digest as _, Sha256};
 use tokio_util::sync::CancellationToken;
 
-use super::StoreError;
+use super::{StoreError, transaction::Outcome};
 use crate::{access::Access, request::etag};
 
 /// Table of the responses. The migration creates it.
@@ -42,14 +42,6 @@ pub(crate) struct IdempotentRequest {
     fingerprint: String,
 }
 
-/// Response to a creation.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Created {
-    pub(crate) location: String,
-    pub(crate) tag: String,
-    pub(crate) json: Bytes,
-}
-
 impl IdempotentRequest {
     /// Each user has keys of their own. A user who has lost the right to read a field does not get
     /// the stored response that contains it.
@@ -72,7 +64,7 @@ impl IdempotentRequest {
     pub(super) async fn begin(
         &self,
         transaction: &Transaction<'_>,
-    ) -> Result<Option<Created>, StoreError> {
+    ) -> Result<Option<Outcome>, StoreError> {
         let name = format!("{} {}", self.route, self.key);
         let lock = "select pg_try_advisory_xact_lock(hashtextextended(current_schema() || $1, 0))";
         let row = transaction
@@ -93,7 +85,7 @@ impl IdempotentRequest {
         if row.try_get::<_, &str>(0)? != self.fingerprint {
             return Err(StoreError::KeyReused);
         }
-        Ok(Some(Created {
+        Ok(Some(Outcome {
             location: row.try_get(1)?,
             tag: row.try_get(2)?,
             json: Bytes::from(row.try_get::<_, String>(3)?),
@@ -104,7 +96,7 @@ impl IdempotentRequest {
     pub(super) async fn store(
         &self,
         transaction: &Transaction<'_>,
-        response: &Created,
+        response: &Outcome,
     ) -> Result<(), StoreError> {
         let insert = "insert into orlop_idempotency (route, key, fingerprint, location, tag, body) \
                       values ($1, $2, $3, $4, $5, convert_from($6, 'UTF8'))";

@@ -53,10 +53,7 @@ fn push_object(json: &mut Vec<u8>, row: &Row, selection: &Selection) -> Result<(
         json.push(b':');
         match output {
             Output::Member(member) => push_value(json, row, at, member)?,
-            Output::Related(_) => {
-                let included: Option<&str> = row.try_get(at)?;
-                json.extend_from_slice(included.unwrap_or("null").as_bytes());
-            }
+            Output::Related(_) => push_json(json, row, at)?,
         }
     }
     json.push(b'}');
@@ -69,6 +66,7 @@ fn push_value(json: &mut Vec<u8>, row: &Row, at: usize, member: &Member) -> Resu
             push(json, &row.try_get::<_, Option<&str>>(at)?)
         }
         Kind::Int { .. } => push(json, &row.try_get::<_, Option<i64>>(at)?),
+        Kind::Date | Kind::Json { .. } | Kind::List(_) => push_json(json, row, at),
         Kind::Bool => push(json, &row.try_get::<_, Option<bool>>(at)?),
         Kind::Timestamp => match row
             .try_get::<_, Option<Timestamp>>(at)?
@@ -93,6 +91,13 @@ fn push_value(json: &mut Vec<u8>, row: &Row, at: usize, member: &Member) -> Resu
             None => push(json, &()),
         },
     }
+}
+
+/// Copies a column that is JSON already.
+fn push_json(json: &mut Vec<u8>, row: &Row, at: usize) -> Result<(), StoreError> {
+    let text: Option<&str> = row.try_get(at)?;
+    json.extend_from_slice(text.unwrap_or("null").as_bytes());
+    Ok(())
 }
 
 /// Writes a text that needs no escaping.

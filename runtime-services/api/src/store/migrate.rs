@@ -21,6 +21,7 @@ use crate::{
         catalogue::{self, Catalogue},
         migration::{self, Migration, Occasion, Step},
         schema::Schema,
+        text,
     },
 };
 
@@ -121,7 +122,13 @@ pub(super) async fn migrate(
     let lock = lock(pool, schema).await?;
     let mut session = open_session(pool).await?;
     let catalogue = read_catalogue(&session, schema).await?;
-    let internal = missing_internal_tables(&catalogue, settings);
+    let mut internal = missing_internal_tables(&catalogue, settings);
+    internal.extend(
+        catalogue
+            .missing_locales(declared)
+            .into_iter()
+            .map(|locale| text::create_collation(locale)),
+    );
     if !internal.is_empty() {
         lock.as_ref().ok_or(MigrateError::Locked)?;
         let transaction = begin(&mut session, schema).await?;
@@ -215,7 +222,7 @@ fn missing_internal_tables(catalogue: &Catalogue, settings: &ApiConfig) -> Strin
     let mut statements: Vec<_> = missing.map(|(_, statements, _)| statements).collect();
     let outbox = catalogue.tables.get("orlop_outbox");
     if outbox.is_some_and(|columns| !columns.contains_key("priority")) {
-        statements.push(events::ADD_PRIORITY);
+        statements.extend([events::ADD_PRIORITY, ";"]);
     }
     let create_schema = format!("create schema if not exists \"{}\";", settings.schema);
     if catalogue.tables.is_empty() {

@@ -19,6 +19,7 @@ mod revisions;
 mod servers;
 mod standbys;
 mod tables;
+mod transaction;
 mod write;
 
 use std::{sync::Arc, time::Duration};
@@ -52,7 +53,7 @@ pub(crate) use read::Page;
 use revisions::Revision;
 pub(crate) use servers::Servers;
 pub(crate) use tables::{Tables, Watch};
-pub(crate) use write::Creation;
+pub(crate) use transaction::{Batch, Failure, Outcome};
 
 /// Maximum number of attempts at a write that unused constraints refuse. Each attempt drops one, and a
 /// type has at most 16 relations and 16 indexes.

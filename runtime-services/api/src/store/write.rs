@@ -1,65 +1,31 @@
-//! Creates and updates objects, and commits all writes.
-//!
-//! Each request is one transaction, which also contains its events and its purges. The cache is
-//! invalidated between the commit and the response. The CDN is purged after the cache, because it
-//! reads from it again.
+//! Creates and updates objects within a transaction.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use deadpool_postgres::{Client, Transaction};
+use deadpool_postgres::Transaction;
 use orlop_contract::types::{EntityId, EventOn};
 use serde_json::{Map, Value as Json};
-use tokio::time::Instant;
+use tokio_postgres::types::Type;
 use uuid::Uuid;
 
 use super::{
     Row, Store, StoreError, accounts,
-    commit::Commit,
     executor::Executor,
-    idempotency::{Created, IdempotentRequest},
     publish::publish,
     read::versioned,
+    transaction::{Outcome, Progress},
 };
 use crate::{
-    access::{
-        Rows,
-        write::{Check, Target},
-    },
-    cache::Invalidation,
+    access::{Rows, write::Target},
     predicate::Predicate,
-    request::body::{Change, NewObject},
+    request::{
+        body::NewObject,
+        write::{Creation, Update},
+    },
     selection::Selection,
     sql::{Sql, select, write},
 };
-
-/// New object with its parts.
-#[derive(Debug)]
-pub(crate) struct Creation {
-    pub(crate) object: NewObject,
-    pub(crate) checks: Vec<Check>,
-    /// What the response contains.
-    pub(crate) answer: Selection,
-    /// Path of the object.
-    pub(crate) location: String,
-    /// A request with a key takes effect once, however often it is sent.
-    pub(crate) request: Option<IdempotentRequest>,
-    /// Set if the object is a user who signs up.
-    pub(crate) password_hash: Option<String>,
-}
-
-impl Creation {
-    pub(crate) fn new(object: NewObject, checks: Vec<Check>, answer: Selection) -> Self {
-        Self {
-            object,
-            checks,
-            answer,
-            location: String::new(),
-            request: None,
-            password_hash: None,
-        }
-    }
-}
 
 /// Row that a statement has changed.
 #[derive(Debug)]
@@ -88,144 +54,116 @@ impl Written {
 }
 
 impl Store {
-    pub(crate) async fn create(&self, creation: &Creation) -> Result<Created, StoreError> {
-        self.repeat(|client, deadline| self.try_create(client, deadline, creation))
-            .await
-    }
-
-    async fn try_create(
+    pub(super) async fn create(
         &self,
-        mut client: Client,
-        deadline: Instant,
+        transaction: &Transaction<'_>,
         creation: &Creation,
-    ) -> Result<Created, StoreError> {
+        collection: &str,
+    ) -> Result<Outcome, StoreError> {
         let Creation {
             object,
             checks,
             answer,
-            location,
-            request,
+            is_import,
             password_hash,
         } = creation;
-        let transaction = client.transaction().await?;
-        if let Some(request) = request
-            && let Some(response) = request.begin(&transaction).await?
-        {
-            return Ok(response);
-        }
-        self.check(&transaction, checks, None).await?;
-        let row = self.insert(&transaction, object, answer).await?;
+        self.check(transaction, checks, None).await?;
+        let events: &[_] = if *is_import {
+            &[]
+        } else {
+            &[EventOn::Created, EventOn::AddressUnverified]
+        };
+        let row = self.insert(transaction, object, answer, events).await?;
         if let Some(hash) = password_hash {
             accounts::add_password(
-                &transaction,
+                transaction,
                 self.model.entity(object.entity),
                 object.id,
                 hash,
             )
             .await?;
         }
-        let response = Created {
-            location: location.clone(),
+        Ok(Outcome {
+            location: format!("{collection}/{}", object.id),
             tag: self.tag(object.entity, &answer.without_related(), &row),
             json: row.json,
-        };
-        if let Some(request) = request {
-            request.store(&transaction, &response).await?;
-        }
-        // The cache contains no missing objects, so there is nothing to invalidate.
-        let commit = self.commits.send(transaction).await;
-        self.finish(client, deadline, commit, None).await?;
-        Ok(response)
+        })
     }
 
-    /// Updates an object if the access rules and the precondition allow it.
-    pub(crate) async fn update(
+    /// Updates the object of `target` if the access rules and the precondition allow it.
+    pub(super) async fn update(
         &self,
+        transaction: &Transaction<'_>,
         target: &Target,
-        changes: &[Change],
-        answer: &Selection,
-    ) -> Result<Row, StoreError> {
-        self.repeat(|client, deadline| self.try_update(client, deadline, target, changes, answer))
-            .await
-    }
-
-    async fn try_update(
-        &self,
-        mut client: Client,
-        deadline: Instant,
-        target: &Target,
-        changes: &[Change],
-        answer: &Selection,
-    ) -> Result<Row, StoreError> {
-        let (entity, id) = (target.rows.entity(), target.id);
-        let transaction = client.transaction().await?;
+        update: &Update,
+        progress: &mut Progress,
+    ) -> Result<Outcome, StoreError> {
+        let (
+            entity,
+            id,
+            Update {
+                changes, answer, ..
+            },
+        ) = (target.rows.entity(), target.id, update);
         if !target.checks.is_empty() || !target.rows.predicate().is_true() {
-            self.lock(&transaction, target).await?;
+            self.lock(transaction, target).await?;
         }
-        let keys = self.key(entity, id).map(|(key, _)| key).into_iter();
-        let invalidation = self.cache.invalidate(&transaction, keys.collect()).await?;
-        let outcome = async {
-            let unverified = self.with_new_address(&transaction, target, changes).await?;
-            let sql = write::update(
-                &self.model,
-                target,
-                unverified.as_deref().unwrap_or(changes),
-                flat(answer),
-            );
-            let written = self.write(&transaction, &sql).await?;
-            let Some(first) = written.first() else {
-                self.lock(&transaction, target).await?;
-                return Err(StoreError::VersionChanged);
-            };
-            let declared = self.model.entity(entity);
-            publish(&transaction, declared, EventOn::Updated, &written).await?;
-            if unverified.is_some() {
-                publish(&transaction, declared, EventOn::AddressUnverified, &written).await?;
-            }
-            self.purge(&transaction, entity, &[id]).await?;
-            self.answer(&transaction, entity, first, answer).await
-        }
-        .await;
-        let row = match outcome {
-            Ok(row) => row,
-            Err(error) => return Err(roll_back(transaction, invalidation, error).await),
+        let unverified = self.with_new_address(transaction, target, changes).await?;
+        let sql = write::update(
+            &self.model,
+            target,
+            unverified.as_deref().unwrap_or(changes),
+            flat(answer),
+        );
+        let written = self.write(transaction, &sql).await?;
+        let Some(first) = written.first() else {
+            self.lock(transaction, target).await?;
+            return Err(StoreError::VersionChanged);
         };
-        let commit = self.commits.send(transaction).await;
-        self.finish(client, deadline, commit, Some(invalidation))
-            .await?;
-        Ok(row)
+        progress
+            .keys
+            .get_or_insert_default()
+            .extend(self.key(entity, id).map(|(key, _)| key));
+        let declared = self.model.entity(entity);
+        publish(transaction, declared, EventOn::Updated, &written).await?;
+        if unverified.is_some() {
+            publish(transaction, declared, EventOn::AddressUnverified, &written).await?;
+        }
+        self.purge(transaction, entity, &[id]).await?;
+        let row = self.answer(transaction, entity, first, answer).await?;
+        Ok(Outcome {
+            tag: self.tag(entity, answer, &row),
+            json: row.json,
+            ..Outcome::default()
+        })
     }
 
-    /// Does the steps between a commit and its response.
-    pub(super) async fn finish(
+    /// Locks the row with this key among those of the target, and returns the target with its id.
+    ///
+    /// A missing row cannot be locked. So upserts of one object take turns by a lock on its key:
+    /// the second one updates what the first one has created.
+    pub(super) async fn find_for_upsert(
         &self,
-        client: Client,
-        deadline: Instant,
-        commit: Result<Commit, StoreError>,
-        invalidation: Option<Invalidation>,
-    ) -> Result<(), StoreError> {
-        let primary = &self.servers.primary;
-        let client = match async { commit?.confirm(client, primary, deadline).await }.await {
-            Ok(client) => client,
-            Err(error) => {
-                // After other errors the write may still take effect, so its marks must stay.
-                if let (StoreError::Disconnected(_), Some(invalidation)) = (&error, invalidation) {
-                    invalidation.cancel().await;
-                }
-                return Err(error);
-            }
-        };
-        for relay in &self.relays {
-            relay.wake();
-        }
-        if let Some(invalidation) = invalidation {
-            let completed = invalidation.complete(&client).await;
-            completed.map_err(|error| StoreError::from(error).unrepeatable())?;
-        }
-        if let Some(purges) = &self.purges {
-            purges.wake();
-        }
-        Ok(())
+        transaction: &Transaction<'_>,
+        target: &Target,
+        key: &Predicate,
+    ) -> Result<Option<Target>, StoreError> {
+        let turn = "select pg_advisory_xact_lock(hashtextextended(current_schema() || $1, 0))";
+        let name = format!("{} {key:?}", self.model.entity(target.rows.entity()).table);
+        transaction
+            .query_typed(turn, &[(&name, Type::TEXT)])
+            .await?;
+        let sql = select::locked(
+            &self.model,
+            &target.rows.clone().and(key.clone()),
+            &Selection::positional(),
+        );
+        let found = Executor::Transaction(transaction).rows(&sql).await?;
+        let id = found.first().map(|row| row.try_get(0)).transpose()?;
+        Ok(id.map(|id| Target {
+            id,
+            ..target.clone()
+        }))
     }
 
     /// Queues the keys of the changed objects and of all lists of their type.
@@ -247,6 +185,7 @@ impl Store {
         transaction: &Transaction<'_>,
         object: &NewObject,
         answer: &Selection,
+        events: &[EventOn],
     ) -> Result<Row, StoreError> {
         let mut created = None;
         // Parents before their parts, and all rows of one type in one statement.
@@ -261,8 +200,8 @@ impl Store {
                 let sql = write::insert(&self.model, entity, &objects, answer);
                 let written = self.write(transaction, &sql).await?;
                 let declared = self.model.entity(entity);
-                for on in [EventOn::Created, EventOn::AddressUnverified] {
-                    publish(transaction, declared, on, &written).await?;
+                for on in events {
+                    publish(transaction, declared, *on, &written).await?;
                 }
                 // No response contains a new object yet.
                 self.purge(transaction, entity, &[]).await?;
@@ -303,20 +242,6 @@ impl Store {
         let result = Executor::Transaction(transaction).rows(sql).await;
         let rows = result.map_err(|error| StoreError::of_write(error, &self.constraints))?;
         rows.iter().map(written).collect()
-    }
-}
-
-/// Rolls back, and allows the rows to be cached again. Returns the error for the client.
-pub(super) async fn roll_back(
-    transaction: Transaction<'_>,
-    invalidation: Invalidation,
-    error: StoreError,
-) -> StoreError {
-    let result = transaction.rollback().await;
-    invalidation.cancel().await;
-    match result {
-        Ok(()) => error,
-        Err(failure) => failure.into(),
     }
 }
 

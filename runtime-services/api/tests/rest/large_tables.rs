@@ -23,6 +23,7 @@ fn articles() -> Value {
             {"name": "stars", "type": "Int", "optional": true},
             {"name": "slug", "type": "Text", "maxLength": 80, "optional": true},
             {"name": "title", "type": "Text"},
+            {"name": "author", "type": "Text", "maxLength": 80, "locale": "de", "optional": true},
         ],
         "indexes": [
             {"name": "written", "fields": ["writtenAt"]},
@@ -31,6 +32,7 @@ fn articles() -> Value {
             {"name": "best", "fields": ["state", "stars"]},
             {"name": "slug", "fields": ["slug"], "kind": "Unique"},
             {"name": "title", "fields": ["title"]},
+            {"name": "author", "fields": ["author"]},
         ],
     }])
 }
@@ -87,9 +89,10 @@ async fn every_page_of_an_indexed_order_reads_only_about_its_own_rows() {
     let admin = database(&postgres).await;
     // Half of the optional values are null, and two fields have few different values.
     let fill = format!(
-        "insert into article (id, written_at, published_at, state, stars, slug, title)
+        "insert into article (id, written_at, published_at, state, stars, slug, title, author)
         select md5(n::text)::uuid, at, case when n % 2 = 0 then at end, chr(97 + n / 2 % 2),
-            case when n % 2 = 0 then n % 3 end, case when n % 2 = 0 then n::text end, md5(n::text)
+            case when n % 2 = 0 then n % 3 end, case when n % 2 = 0 then n::text end, md5(n::text),
+            case when n % 2 = 0 then 'no. ' || n % 12 end
         from generate_series(1, {ROWS}) n, to_timestamp(n * 7919 % {ROWS}) as at; analyze article"
     );
     admin.batch_execute(&fill).await.unwrap();
@@ -103,6 +106,7 @@ async fn every_page_of_an_indexed_order_reads_only_about_its_own_rows() {
         ("state=a&", "±stars", "stars ± nulls last"),
         ("", "±slug", "slug ± nulls last"),
         ("", "±title", "title ±"),
+        ("", "±author", "author collate orlop_de ± nulls last"),
     ] {
         for (sign, direction) in [("", "asc"), ("-", "desc")] {
             let path = format!(

@@ -171,6 +171,8 @@ fn empty_database() -> PathBuf {
     let mut command = unprivileged(initdb, USER, directory.path());
     command
         .args(["--username", USER, "--auth", "trust", "--no-sync"])
+        // As in the databases of released versions, and whatever the environment says.
+        .args(["--encoding=UTF8", "--locale=C"])
         .args(["--wal-segsize=1", "--pgdata"])
         .arg(&data);
     succeed(&mut command);

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Duration, URL_PATH,
     types::{
-        Action, CLAIM, Entity, Kind, LABEL, Model, NAME, Problems, System, TYPE_NAME,
+        Action, CLAIM, Entity, Kind, LABEL, Model, NAME, Problems, SEARCH, System, TYPE_NAME,
         name::{lower_first, plural, upper_first},
     },
 };
@@ -193,6 +193,13 @@ pub fn is_enum(values: &[String]) -> bool {
     })
 }
 
+/// Whether the schema has the scalar `Date`. Otherwise that name is free for a declared type.
+#[must_use]
+pub fn has_dates(model: &Model) -> bool {
+    let mut columns = model.entities().flat_map(|(_, entity)| &entity.columns);
+    columns.any(|column| column.kind == Kind::Date)
+}
+
 impl Graphql {
     pub(super) fn check(&self, model: &Model, request_millis: u32, problems: &mut Problems) {
         for field in &self.fields {
@@ -209,6 +216,9 @@ impl Graphql {
         }
         let fixed = FIXED_TYPES.map(|name| (name.to_owned(), "GraphQL"));
         let (mut types, mut queries) = (BTreeMap::from(fixed), BTreeMap::new());
+        if has_dates(model) {
+            types.extend(["Date", "DateFilter"].map(|name| (name.to_owned(), "GraphQL")));
+        }
         for (id, entity) in model.entities() {
             let (at, names) = (format!("types[{}]", entity.name), Names(&entity.name));
             let remote = || self.fields.iter().filter(|it| it.of == entity.name);
@@ -220,7 +230,8 @@ impl Graphql {
             claim(&mut queries, own, &entity.name, &at, problems);
 
             let inverses = model.inverses(id).map(|(_, _, name)| name.to_owned());
-            let own = field_names(entity).chain(inverses);
+            let search = entity.search_index().map(|_| SEARCH.to_owned());
+            let own = field_names(entity).chain(inverses).chain(search);
             let own = own.chain(remote().map(|it| it.name.clone()));
             claim(&mut BTreeMap::new(), own, &entity.name, &at, problems);
         }
@@ -232,7 +243,7 @@ fn type_names(entity: &Entity) -> Vec<String> {
     let mut all = vec![entity.name.clone(), names.input(false), names.input(true)];
     all.extend(["Page", "Filter", "Sort", "Changes"].map(|suffix| names.with(suffix)));
     for column in &entity.columns {
-        if matches!(&column.kind, Kind::Enum { values } if is_enum(values)) {
+        if matches!(column.kind.item(), Kind::Enum { values } if is_enum(values)) {
             let name = names.with(&column.name);
             all.extend([format!("{name}Filter"), name]);
         }

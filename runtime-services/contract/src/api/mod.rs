@@ -61,6 +61,13 @@ pub const LIMIT_MAX: u32 = 200;
 pub const SORT_MAX: usize = 3;
 /// Maximum number of values of one `in`, so that a URL stays below the usual 8 KiB.
 pub const IN_MAX: usize = 100;
+/// Maximum number of groups of one read. More are a list, and no summary.
+pub const GROUPS_MAX: u32 = 1000;
+/// Maximum number of characters of a search. Each word is looked up in the index.
+pub const SEARCH_CHARS_MAX: usize = 200;
+/// Maximum number of objects of an import, and of writes of a transaction. Each needs a few statements,
+/// and all must end within the time of a request.
+pub const WRITES_MAX: u16 = 500;
 /// Maximum number of included relations. Each is a subquery for every row.
 pub const INCLUDES_MAX: usize = 16;
 /// Default for the maximum number of levels of `include`.
@@ -168,6 +175,9 @@ pub struct ApiLimits {
     /// GraphQL.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cost: Option<u32>,
+    /// Maximum number of writes of a request to `/transaction`. Default: that route does not exist.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub transaction_writes: Option<u32>,
     /// Limits on the number of requests. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub rates: Vec<Rate>,
@@ -193,6 +203,7 @@ impl Default for ApiLimits {
             idempotency_hours: 24,
             depth: None,
             cost: None,
+            transaction_writes: None,
             rates: Vec::new(),
             without_cache: None,
             trusted_proxies: Vec::new(),

@@ -77,7 +77,8 @@ impl Rate {
         }
         let first = self.path.as_deref().and_then(|path| path.split('/').nth(1));
         if first.is_some_and(|it| {
-            !["", "auth", "graphql", "openapi.json"].contains(&it) && model.by_path(it).is_none()
+            !["", "auth", "graphql", "openapi.json", "transaction"].contains(&it)
+                && model.by_path(it).is_none()
         }) {
             let message = "must be a path of the API without its base path, such as `/auth` or that of a collection";
             problems.add(format!("{at}.path"), message);

@@ -32,8 +32,8 @@ pub struct Access {
     )]
     pub roles: Vec<String>,
     /// Allowed actions. `Read` gets, lists and counts objects. `Write` includes `Create`, `Update`
-    /// and `Delete`.
-    #[schemars(length(min = 1, max = 5), extend("x-kubernetes-list-type" = "set"))]
+    /// and `Delete`. `Import` creates objects with their own ids and times, and without events.
+    #[schemars(length(min = 1, max = 6), extend("x-kubernetes-list-type" = "set"))]
     pub allow: Vec<Action>,
     /// Conditions that an object must all meet, before and after a change. Default: all objects.
     #[serde(rename = "where", default, skip_serializing_if = "Vec::is_empty")]
@@ -46,8 +46,8 @@ pub struct Access {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Condition {
     /// `id`, a field or a relation, also behind relations and inverses, as in `team.memberships.user`.
-    /// One object of an inverse must meet all conditions behind it. It must not be a `Decimal` or a
-    /// `Timestamp`.
+    /// One object of an inverse must meet all conditions behind it. It must be a `Text`, `Int`,
+    /// `Bool`, `Enum` or `Uuid`, and no list.
     #[schemars(length(min = 1, max = 163), regex(pattern = FIELD_PATH))]
     pub field: String,
     /// Claim of the token that the field must equal. A claim with a list allows each of its values.
@@ -79,6 +79,8 @@ pub enum Action {
     Delete,
     /// Create, change and delete objects.
     Write,
+    /// Create an object with its own id and times.
+    Import,
 }
 
 /// Callers that can read and write a field or a relation.

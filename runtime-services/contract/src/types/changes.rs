@@ -176,8 +176,10 @@ impl Comparison<'_> {
                 .iter()
                 .find(|old| old.identifier == index.identifier);
             let (effect, description) = match (old, index.kind) {
-                (Some(old), _) if old.columns == index.columns => continue,
-                (_, IndexKind::Plain) => (
+                (Some(old), _) if old.columns == index.columns && old.kind == index.kind => {
+                    continue;
+                }
+                (_, IndexKind::Plain | IndexKind::Search) => (
                     Effect::Harmless,
                     format!("table `{table}` gets an index on {columns}"),
                 ),

@@ -31,12 +31,18 @@ use serde::{Deserialize, Serialize};
 
 use crate::kafka;
 
+/// Name of the filter of a type with a [`IndexKind::Search`].
+pub const SEARCH: &str = "search";
+/// Maximum number of values of a list in a field.
+pub const LIST_MAX: usize = 200;
 /// Pattern for names of types.
 pub const TYPE_NAME: &str = "^[A-Z][A-Za-z0-9]*$";
 /// Pattern for names of fields, relations, indexes, access rules and events.
 pub const NAME: &str = "^[a-z][A-Za-z0-9]*$";
 /// Pattern for names of schemas, tables and columns in the database.
 pub const COLUMN_NAME: &str = "^[a-z][a-z0-9_]*$";
+/// Pattern for a language, with an optional script or region (BCP 47).
+const LOCALE: &str = "^[a-z]{2,3}(-[A-Za-z]{2,4}){0,2}$";
 /// Pattern for names of components and queues.
 pub(crate) const LABEL: &str = "^[a-z]([-a-z0-9]*[a-z0-9])?$";
 /// Pattern for the values of an `Enum`.
@@ -128,11 +134,20 @@ pub struct Field {
     #[schemars(length(min = 1, max = 40), regex(pattern = NAME))]
     pub name: String,
     /// Type of the value. An `Int` is at most 2^53 - 1. A `Decimal` has at most 20 digits before
-    /// and 10 after the point. Values of `Decimal`, `Timestamp`, `Enum` and `Uuid` are strings in
-    /// JSON.
+    /// and 10 after the point. Values of `Decimal`, `Timestamp`, `Date`, `Enum` and `Uuid` are strings
+    /// in JSON. A `Json` is any value, which the API stores and returns whole.
     #[serde(rename = "type")]
     pub kind: FieldType,
-    /// Maximum number of characters of a `Text`. Default: 1000.
+    /// Whether the value is a list of at most 200 values of a `Text`, `Int`, `Enum` or `Uuid`. Its only
+    /// `default` is `[]`. Default: false.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub list: bool,
+    /// Language in whose order a `Text` is sorted and compared, such as `de`, or `und` for none in
+    /// particular. Numbers in it count by their value. Default: the order of the database.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 2, max = 13), regex(pattern = LOCALE))]
+    pub locale: Option<String>,
+    /// Maximum number of characters of a `Text` or a `Json`. Default: 1000, or 10,000 for a `Json`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 100_000))]
     pub max_length: Option<i32>,
@@ -153,7 +168,8 @@ pub struct Field {
     )]
     pub values: Vec<String>,
     /// Value that is used if a client sends none, and for objects from before the field was
-    /// declared. Not allowed for `Timestamp` and `Uuid`. Default: none.
+    /// declared. Not allowed for `Timestamp`, `Date` and `Uuid`. A `Json` can have `{}` or `[]`.
+    /// Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 1000))]
     pub default: Option<String>,
@@ -188,6 +204,10 @@ pub enum FieldType {
     Enum,
     /// UUID. A JSON string.
     Uuid,
+    /// Day without a time. A JSON string such as `2026-01-31`.
+    Date,
+    /// Any JSON but null.
+    Json,
 }
 
 /// Reference to another object by its `id`.
@@ -246,20 +266,23 @@ pub struct Index {
     )]
     pub fields: Vec<String>,
     /// `Plain`: objects can have the same values. `Unique`: a second object with the same values is
-    /// rejected with status 409. Default: `Plain`.
+    /// rejected with status 409. `Search`: the filter `search` finds the words of these texts.
+    /// Default: `Plain`.
     #[serde(default, skip_serializing_if = "IndexKind::is_plain")]
     pub kind: IndexKind,
 }
 
-/// Whether two objects can have the same values.
+/// What an index is for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
 pub enum IndexKind {
-    /// They can.
+    /// Filters and sorts.
     #[default]
     Plain,
-    /// The second one is rejected with status 409.
+    /// The same, and a second object with the same values is rejected with status 409.
     Unique,
+    /// Searches for words.
+    Search,
 }
 
 impl IndexKind {

@@ -141,6 +141,22 @@ impl Entity {
         self.columns.iter().find(|column| column.name == name)
     }
 
+    /// The index that the filter [`SEARCH`](super::SEARCH) uses.
+    #[must_use]
+    pub fn search_index(&self) -> Option<&ModelIndex> {
+        self.indexes
+            .iter()
+            .find(|index| index.kind == IndexKind::Search)
+    }
+
+    /// The indexes by which an upsert can find its object.
+    pub fn unique_indexes(&self) -> impl Iterator<Item = &ModelIndex> {
+        let is_declared = |field: &String| self.column(field).is_some();
+        self.indexes.iter().filter(move |index| {
+            index.kind == IndexKind::Unique && index.fields.iter().all(is_declared)
+        })
+    }
+
     #[must_use]
     pub fn publishes(&self, on: EventOn) -> bool {
         self.events.iter().any(|event| event.on == on)
@@ -164,6 +180,8 @@ pub struct Column {
     /// Whether it may be null.
     pub optional: bool,
     pub default: Option<Literal>,
+    /// Language in whose order a Text is sorted.
+    pub locale: Option<String>,
     /// Only for a reference. That of a part to its parent has [`OnDelete::Delete`].
     pub on_delete: OnDelete,
     /// Empty if everybody who can read the object can read the column.
@@ -230,6 +248,13 @@ pub enum Kind {
         values: Vec<String>,
     },
     Uuid,
+    Date,
+    Json {
+        /// Maximum number of characters without white space.
+        max_length: usize,
+    },
+    /// Of a Text, an Int, an Enum or a Uuid.
+    List(Box<Kind>),
     Reference {
         to: EntityId,
         /// Name of the list of referring objects on the other side.
@@ -248,6 +273,28 @@ impl Kind {
             Self::Bool => ColumnType::Boolean,
             Self::Timestamp => ColumnType::Timestamptz,
             Self::Uuid | Self::Reference { .. } => ColumnType::Uuid,
+            Self::Date => ColumnType::Date,
+            Self::Json { .. } => ColumnType::Json,
+            Self::List(item) => match item.column_type() {
+                ColumnType::Bigint => ColumnType::BigintArray,
+                ColumnType::Uuid => ColumnType::UuidArray,
+                _ => ColumnType::TextArray,
+            },
+        }
+    }
+
+    /// Whether its values can be compared, and so be sorted and grouped.
+    #[must_use]
+    pub fn is_ordered(&self) -> bool {
+        !matches!(self, Self::Json { .. } | Self::List(_))
+    }
+
+    /// The kind of the values of a list. Any other kind is its own.
+    #[must_use]
+    pub fn item(&self) -> &Self {
+        match self {
+            Self::List(item) => item,
+            other => other,
         }
     }
 }
@@ -262,6 +309,11 @@ pub enum ColumnType {
     Boolean,
     Timestamptz,
     Uuid,
+    Date,
+    Json,
+    TextArray,
+    BigintArray,
+    UuidArray,
 }
 
 impl ColumnType {
@@ -274,6 +326,11 @@ impl ColumnType {
             Self::Boolean => "boolean",
             Self::Timestamptz => "timestamptz",
             Self::Uuid => "uuid",
+            Self::Date => "date",
+            Self::Json => "json",
+            Self::TextArray => "text[]",
+            Self::BigintArray => "bigint[]",
+            Self::UuidArray => "uuid[]",
         }
     }
 }
@@ -286,6 +343,9 @@ pub enum Literal {
     Int(i64),
     Decimal(Decimal),
     Bool(bool),
+    /// `{}` or `[]`.
+    Json(String),
+    EmptyList,
 }
 
 #[derive(Clone, Debug, PartialEq)]

@@ -145,6 +145,7 @@ fn entity(declared: &Type, types: &[Type], ids: &Ids<'_>, problems: &mut Problem
     let parent_name = parent.as_ref().map(|column| column.name.clone());
     columns.extend(parent);
     column::check_unique(&at, &columns, problems);
+    attributes::check_search(&at, indexes, &columns, problems);
 
     let indexes = indexes
         .iter()

@@ -1,7 +1,7 @@
 //! Operations for the API's own users.
 
 use orlop_contract::{
-    api::{Auth, EMAIL_FIELD, PASSWORD_CHARS},
+    api::{ApiConfig, Auth, EMAIL_FIELD, PASSWORD_CHARS},
     types::{EntityId, EventOn, Kind, Model},
 };
 use serde_json::{Value, json};
@@ -92,8 +92,22 @@ pub(super) fn paths(auth: &Auth, model: &Model, users: EntityId) -> Vec<(String,
         .collect()
 }
 
+pub(super) fn with_address_if_user(
+    config: &ApiConfig,
+    model: &Model,
+    id: EntityId,
+    body: Value,
+) -> Value {
+    let users = config.auth.as_ref().and_then(|auth| auth.users_in(model));
+    if users == Some(id) {
+        with_address(body)
+    } else {
+        body
+    }
+}
+
 /// The schema of a body with the fields of a user, in which `email` must be an address.
-pub(super) fn with_address(mut user: Value) -> Value {
+fn with_address(mut user: Value) -> Value {
     const PART: &str = r#"[^\x00-\x20\x7f@<>(),;"]+"#;
     if let Some(email) = user["properties"].get_mut(EMAIL_FIELD) {
         email["pattern"] = json!(format!(r"^\s*{PART}@{PART}\s*$"));

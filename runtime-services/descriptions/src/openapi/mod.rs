@@ -1,6 +1,7 @@
 //! The OpenAPI 3.1 document.
 
 mod accounts;
+mod batches;
 mod decimal;
 mod parameters;
 mod schemas;
@@ -26,14 +27,12 @@ pub fn document(config: &ApiConfig, model: &Model) -> String {
             paths.add(&format!("/{}{below}", entity.path), item);
         }
         schemas.add(name, schemas::object(model, id));
-        let mut bodies = [
+        let bodies = [
             schemas::new_object(model, id, false),
             schemas::changes(entity),
         ];
-        if config.auth.as_ref().and_then(|auth| auth.users_in(model)) == Some(id) {
-            bodies = bodies.map(accounts::with_address);
-        }
-        let [new, changes] = bodies;
+        let [new, changes] =
+            bodies.map(|body| accounts::with_address_if_user(config, model, id, body));
         schemas.add(&format!("New{name}"), new);
         schemas.add(&format!("{name}Changes"), changes);
         if entity.parent.is_some() {
@@ -42,6 +41,9 @@ pub fn document(config: &ApiConfig, model: &Model) -> String {
                 schemas::new_object(model, id, true),
             );
         }
+    }
+    if let Some(max) = config.limits.transaction_writes {
+        paths.add("/transaction", batches::transaction(config, model, max));
     }
     let mut components = Object::default();
     components.add("schemas", schemas);
@@ -98,7 +100,8 @@ fn items(config: &ApiConfig, model: &Model, id: EntityId) -> BTreeMap<&'static s
     let mut items: BTreeMap<_, Object> = BTreeMap::new();
     let all = reads(config, model, id)
         .into_iter()
-        .chain(writes(&model.entity(id).name));
+        .chain(writes(&model.entity(id).name))
+        .chain(batches::of_type(config, model, id));
     for (action, below, method, mut operation) in all.filter(|(it, ..)| model.allows(id, *it)) {
         if config.auth.is_some() {
             operation["security"] = security(model, id, action);
@@ -111,7 +114,7 @@ fn items(config: &ApiConfig, model: &Model, id: EntityId) -> BTreeMap<&'static s
 /// The action, the path below the collection, the method and the description.
 type Operation = (Action, &'static str, &'static str, Value);
 
-fn reads(config: &ApiConfig, model: &Model, id: EntityId) -> [Operation; 3] {
+fn reads(config: &ApiConfig, model: &Model, id: EntityId) -> [Operation; 4] {
     let entity = model.entity(id);
     let name = &entity.name;
     let page = json!({
@@ -130,10 +133,19 @@ fn reads(config: &ApiConfig, model: &Model, id: EntityId) -> [Operation; 3] {
     let include = Vec::from_iter(parameters::include(model, id, depth));
     let filters = parameters::filters(entity);
     let of_list = [&parameters::page(entity)[..], &filters, &include].concat();
+    // `by` and `sum` hide the filters of fields with these names.
+    let others = filters
+        .iter()
+        .filter(|filter| filter["name"] != "by" && filter["name"] != "sum");
+    let of_groups = parameters::grouping(entity)
+        .into_iter()
+        .chain(others.cloned())
+        .collect();
     let of_object = [&[parameters::id()][..], &include].concat();
     [
         ("list", "", of_list, "A page", page),
         ("count", "/count", filters, "The number of objects", count),
+        ("group", "/groups", of_groups, "Counts and sums", schemas::groups(entity)),
         ("get", "/{id}", of_object, "The object with its ETag", reference(name)),
     ]
     .map(|(verb, below, mut parameters, meaning, schema)| {

@@ -1,13 +1,13 @@
 //! Parameters in the query and in headers.
 
 use orlop_contract::{
-    api::{IN_MAX, INCLUDES_MAX, LIMIT_DEFAULT, LIMIT_MAX, SORT_MAX},
-    types::{Action, Entity, EntityId, Kind, Model},
+    api::{IN_MAX, INCLUDES_MAX, LIMIT_DEFAULT, LIMIT_MAX, SEARCH_CHARS_MAX, SORT_MAX},
+    types::{Action, Entity, EntityId, Kind, Model, SEARCH},
 };
 use serde_json::{Value, json};
 
 use super::schemas::unbounded;
-use crate::members;
+use crate::{members, numbers, ordered};
 
 /// Maximum number of listed values of `include`. Types with many relations have thousands, and then
 /// the deepest levels are left out.
@@ -20,7 +20,7 @@ pub(super) fn id() -> Value {
 pub(super) fn page(entity: &Entity) -> [Value; 3] {
     let limit =
         json!({"type": "integer", "minimum": 1, "maximum": LIMIT_MAX, "default": LIMIT_DEFAULT});
-    let keys = members(entity).flat_map(|(name, _)| [name.to_owned(), format!("-{name}")]);
+    let keys = ordered(entity).flat_map(|(name, _)| [name.to_owned(), format!("-{name}")]);
     let key = json!({"type": "string", "enum": keys.collect::<Vec<_>>()});
     [
         query("limit", "Number of objects", &limit),
@@ -40,8 +40,26 @@ pub(super) fn page(entity: &Entity) -> [Value; 3] {
 
 pub(super) fn filters(entity: &Entity) -> Vec<Value> {
     let mut all = Vec::new();
+    if entity.search_index().is_some() {
+        let text =
+            json!({"type": "string", "maxLength": SEARCH_CHARS_MAX, "pattern": r"^[^\x00]*$"});
+        all.push(query(SEARCH, "Words, or their beginnings", &text));
+    }
     for (name, kind) in members(entity) {
-        let mut value = unbounded(&kind);
+        let mut value = unbounded(kind.item());
+        if entity.column(name).is_some_and(|column| column.optional) {
+            all.push(query(
+                &format!("{name}.isNull"),
+                "Whether it is null",
+                &json!({"type": "boolean"}),
+            ));
+        }
+        if let Kind::List(_) = kind {
+            all.push(query(&format!("{name}.has"), "Contains", &value));
+        }
+        if !kind.is_ordered() {
+            continue;
+        }
         for (operator, meaning) in [
             ("", "Equal to"),
             (".ne", "Null, or not equal to"),
@@ -60,6 +78,29 @@ pub(super) fn filters(entity: &Entity) -> Vec<Value> {
         all.push(list(&format!("{name}.in"), meaning, &value, Some(IN_MAX)));
     }
     all
+}
+
+/// `by`, and `sum` if the type has numbers.
+pub(super) fn grouping(entity: &Entity) -> Vec<Value> {
+    let names = |names: Vec<&str>| json!({"type": "string", "enum": names});
+    let keys = names(ordered(entity).map(|(name, _)| name).collect());
+    let sum = numbers(entity).next().map(|_| {
+        list(
+            "sum",
+            "Fields that are added up",
+            &names(numbers(entity).collect()),
+            Some(IN_MAX),
+        )
+    });
+    [list(
+        "by",
+        "Fields whose values make up a group",
+        &keys,
+        Some(SORT_MAX),
+    )]
+    .into_iter()
+    .chain(sum)
+    .collect()
 }
 
 /// `None` if the type has no relation that can be read.

@@ -1,13 +1,13 @@
 //! JSON schemas of objects and values.
 
 use orlop_contract::{
-    api::{LIMIT_MAX, PARTS_MAX},
-    types::{Column, Entity, EntityId, Kind, Literal, Model, System},
+    api::{GROUPS_MAX, LIMIT_MAX, PARTS_MAX},
+    types::{Column, Entity, EntityId, Kind, LIST_MAX, Literal, Model, System},
 };
 use serde_json::{Map, Value, json};
 
 use super::decimal;
-use crate::{is_public, is_required, writable};
+use crate::{is_public, is_required, numbers, ordered, writable};
 
 pub(super) fn reference(name: &str) -> Value {
     json!({"$ref": format!("#/components/schemas/{name}")})
@@ -69,6 +69,28 @@ pub(super) fn new_object_with<'a>(
     json!({"type": "object", "required": required, "properties": properties, "additionalProperties": false})
 }
 
+/// The answer with the groups of a type.
+pub(super) fn groups(entity: &Entity) -> Value {
+    let keys = ordered(entity).map(|(name, kind)| {
+        (
+            name.to_owned(),
+            json!({"anyOf": [unbounded(&kind), {"type": "null"}]}),
+        )
+    });
+    let sums = numbers(entity).map(|name| {
+        (
+            name.to_owned(),
+            json!({"type": "string", "description": "An exact number"}),
+        )
+    });
+    let group = json!({"type": "object", "required": ["key", "count", "sum"], "properties": {
+        "key": {"type": "object", "properties": keys.collect::<Map<_, _>>()},
+        "count": {"type": "integer", "minimum": 0},
+        "sum": {"type": "object", "properties": sums.collect::<Map<_, _>>()},
+    }});
+    json!({"type": "object", "required": ["items"], "properties": {"items": {"type": "array", "maxItems": GROUPS_MAX, "items": group}}})
+}
+
 pub(super) fn changes(entity: &Entity) -> Value {
     let columns = writable(entity, false);
     let properties = columns.map(|it| (it.name.clone(), nullable(it, bounded(&it.kind))));
@@ -89,6 +111,9 @@ fn bounded(kind: &Kind) -> Value {
     match kind {
         Kind::Text { max_length } => schema["maxLength"] = json!(max_length),
         Kind::Int { min, max } => (schema["minimum"], schema["maximum"]) = (json!(min), json!(max)),
+        Kind::List(item) => {
+            (schema["items"], schema["maxItems"]) = (bounded(item), json!(LIST_MAX));
+        }
         Kind::Decimal { min, max } => schema = decimal::schema(min.as_ref(), max.as_ref()),
         _ => {}
     }
@@ -103,6 +128,9 @@ pub(super) fn unbounded(kind: &Kind) -> Value {
         Kind::Decimal { .. } => decimal::schema(None, None),
         Kind::Bool => json!({"type": "boolean"}),
         Kind::Timestamp => json!({"type": "string", "format": "date-time"}),
+        Kind::Date => json!({"type": "string", "format": "date"}),
+        Kind::Json { .. } => json!({"not": {"type": "null"}}),
+        Kind::List(item) => json!({"type": "array", "items": unbounded(item)}),
         Kind::Enum { values } => json!({"type": "string", "enum": values}),
         Kind::Uuid | Kind::Reference { .. } => json!({"type": "string", "format": "uuid"}),
     }
@@ -114,6 +142,8 @@ fn literal(default: &Literal) -> Value {
         Literal::Int(number) => json!(number),
         Literal::Decimal(number) => json!(number.to_string()),
         Literal::Bool(boolean) => json!(boolean),
+        Literal::Json(text) if text == "{}" => json!({}),
+        Literal::Json(_) | Literal::EmptyList => json!([]),
     }
 }
 

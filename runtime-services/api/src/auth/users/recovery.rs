@@ -15,7 +15,11 @@ use crate::{
     auth::Tokens,
     predicate::Predicate,
     problem::Problem,
-    request::{Fault, Rejection, etag::Precondition},
+    request::{
+        Fault, Rejection,
+        etag::Precondition,
+        write::{Update, Write},
+    },
     selection::Selection,
     store::{StoreError, accounts::NewPassword},
     value::Value,
@@ -103,15 +107,20 @@ impl Users {
         };
         let verified = self.store().position(self.entity, VERIFIED_FIELD);
         let changes = Vec::from_iter(verified.map(|at| (at, Value::Bool(true))));
+        let answer = Selection::positional();
         match self
             .store()
-            .update(&target, &changes, &Selection::positional())
+            .write_alone(Write::Update(Update {
+                target,
+                changes,
+                answer,
+            }))
             .await
         {
             // The address is verified already, or has just changed and has a new token.
             Err(StoreError::NotFound) => return Ok(()),
             result => result?,
-        };
+        }
         Ok(self
             .store()
             .end_tokens(EventOn::AddressUnverified, user)

@@ -41,7 +41,10 @@ impl Step {
                 declared.collect::<Vec<_>>().concat()
             ),
             recorded: Table {
-                columns: columns.clone(),
+                columns: columns
+                    .iter()
+                    .map(|(name, column)| (name.clone(), column.clone().for_record()))
+                    .collect(),
                 ..Table::default()
             },
         }
@@ -94,7 +97,9 @@ impl Step {
 
     pub(super) fn recording(mut self, name: &str, column: TableColumn) -> Self {
         if let Self::Change { recorded, .. } = &mut self {
-            recorded.columns.insert(name.to_owned(), column);
+            recorded
+                .columns
+                .insert(name.to_owned(), column.for_record());
         }
         self
     }
@@ -118,7 +123,7 @@ impl Step {
                 let unique = if definition.unique { "unique " } else { "" };
                 let concurrently = if *is_new { "" } else { "concurrently " };
                 let keys = definition.keys();
-                format!("create {unique}index {concurrently}\"{index}\" on \"{table}\" ({keys})")
+                format!("create {unique}index {concurrently}\"{index}\" on \"{table}\" {keys}")
             }
             Self::ValidateReference { table, name } => {
                 format!("alter table \"{table}\" validate constraint \"{name}\"")

@@ -5,6 +5,7 @@ mod parts;
 mod reads;
 mod writes;
 
+use orlop_contract::types::Action;
 use serde_json::{Value, json};
 
 use crate::{
@@ -38,9 +39,24 @@ impl Shop {
     async fn open(redis: Option<&Redis>) -> Self {
         let (postgres, issuer) = (Postgres::start().await, Issuer::start().await);
         let classes = json!([{"name": "product", "prefix": "product:", "ttlSeconds": 300}]);
-        let settings = protected(
-            &json!({"auth": issuer.auth(), "cacheClasses": classes, "cdn": {"keyPrefix": "shop"}}),
+        let limits = json!({"transactionWrites": 1});
+        let mut settings = protected(
+            &json!({"auth": issuer.auth(), "cacheClasses": classes, "cdn": {"keyPrefix": "shop"}, "limits": limits}),
         );
+        let search = json!({"name": "words", "fields": ["name"], "kind": "Search"});
+        settings.types[1]
+            .indexes
+            .push(serde_json::from_value(search).unwrap());
+        // Whoever can create an object can import it, so both must get the same answers.
+        for rule in settings
+            .types
+            .iter_mut()
+            .flat_map(|declared| &mut declared.access)
+        {
+            if rule.allow.contains(&Action::Write) {
+                rule.allow.push(Action::Import);
+            }
+        }
         let types = items(&json!(settings.types)).to_vec();
         let server = TestServer::ready(&postgres, redis, settings).await;
         let admin = User::with(server.api, &issuer.token(&json!({"roles": ["admin"]})));

@@ -44,9 +44,15 @@ pub(super) async fn check(shop: &Shop, claims: &Value) {
             )
             .await;
         reader.objects(can_read).await;
+        if kind == "Product" {
+            reader.searches().await;
+        }
         for column in shop.world.columns(kind) {
             reader
                 .column(&column, can_read && view.can_see(&column))
+                .await;
+            reader
+                .summaries(&column, can_read && view.can_see(&column))
                 .await;
         }
         for relation in shop.world.relations(kind) {
@@ -209,6 +215,69 @@ impl Reader<'_> {
             is_allowed.then(|| json!({"items": ids, "next": null})),
         )
         .await;
+    }
+
+    /// Groups by a field, adds it up, and counts its nulls.
+    async fn summaries(&self, column: &Value, is_allowed: bool) {
+        let name = text(&column["name"]);
+        let field = format!(
+            "{name}{}",
+            if column.get("to").is_some() { "Id" } else { "" }
+        );
+        let mut values: Vec<_> = self.rows.iter().map(|row| &row[name]).collect();
+        values.sort_by_key(|value| (value.is_null(), value.to_string()));
+        let groups = values.chunk_by(|one, other| one == other);
+        let of_rest: Value = groups
+            .clone()
+            .map(|group| json!({"key": {name: group[0]}, "count": group.len(), "sum": {}}))
+            .collect();
+        self.rest(
+            &format!("/groups?by={name}"),
+            is_allowed.then(|| json!({"items": of_rest})),
+        )
+        .await;
+        let of_graphql: Value = groups
+            .map(|group| json!({"key": {&field: group[0]}, "count": group.len()}))
+            .collect();
+        self.graphql(
+            &format!("{{ groups {{ key {{ {field} }} count }} }}"),
+            is_allowed.then(|| json!({"groups": of_graphql})),
+        )
+        .await;
+        let nulls = values.iter().filter(|value| value.is_null()).count();
+        self.rest(
+            &format!("/count?{name}.isNull=true"),
+            is_allowed.then(|| json!({"count": nulls})),
+        )
+        .await;
+        if column["type"] == "Int" {
+            let sum = json!({name: values.iter().filter_map(|value| value.as_i64()).sum::<i64>().to_string()});
+            let all = json!({"items": [{"key": {}, "count": values.len(), "sum": sum}]});
+            self.rest(&format!("/groups?sum={name}"), is_allowed.then_some(all))
+                .await;
+            self.graphql(
+                &format!("{{ groups {{ sum {{ {name} }} }} }}"),
+                is_allowed.then(|| json!({"groups": [{"sum": sum}]})),
+            )
+            .await;
+        }
+    }
+
+    async fn searches(&self) {
+        for name in self.view.world.rows[self.kind]
+            .iter()
+            .map(|row| text(&row["name"]))
+        {
+            let found =
+                json!({"count": self.rows.iter().filter(|row| row["name"] == name).count()});
+            self.rest(&format!("/count?search={name}"), Some(found.clone()))
+                .await;
+            self.graphql(
+                &format!("(where: {{search: \"{name}\"}}) {{ count }}"),
+                Some(found),
+            )
+            .await;
+        }
     }
 
     /// Includes, selects, counts and filters by related rows.

@@ -42,11 +42,18 @@ pub(super) async fn check(shop: &Shop) -> BTreeSet<u16> {
         for (kind, path, _) in TYPES {
             for (at, write) in writes(&shop.world, kind).iter().enumerate() {
                 let expected = view.write(kind, write.action, &write.old, &write.body);
-                // Each write is sent in both ways, by different callers.
-                let status = if (caller + at) % 2 == 0 {
-                    rest(&user, view, (kind, path), write).await
-                } else {
-                    graphql(&user, kind, write).await
+                // Each write is sent in all ways, by different callers.
+                let status = match (caller + at) % 4 {
+                    0 => rest(&user, view, (kind, path), write).await,
+                    1 => graphql(&user, kind, write).await,
+                    // A new part has a further condition, which an import does not.
+                    2 if write.action == "Create" && kind != "OrderItem" => {
+                        let answer = user
+                            .post(&format!("{path}/import"), &json!({"items": [write.body]}))
+                            .await;
+                        answer.status.as_u16()
+                    }
+                    _ => transaction(&user, path, write).await,
                 };
                 // A row to which others refer cannot be deleted.
                 let is_in_use = status == 409 && write.action == "Delete" && expected == 200;
@@ -62,6 +69,7 @@ pub(super) async fn check(shop: &Shop) -> BTreeSet<u16> {
                 statuses.insert(expected);
             }
         }
+        upserts(&user, view, &database).await;
     }
     statuses
 }
@@ -148,6 +156,64 @@ async fn rest(user: &User, view: View<'_>, (kind, collection): (&str, &str), wri
         );
     }
     200
+}
+
+async fn transaction(user: &User, collection: &str, write: &Write) -> u16 {
+    let mut item = json!({"action": write.action.to_lowercase(), "collection": &collection[1..]});
+    if write.action != "Create" {
+        item["id"] = write.old["id"].clone();
+    }
+    if write.action != "Delete" {
+        item["body"] = write.body.clone();
+    }
+    user.post("/transaction", &json!({"writes": [item]}))
+        .await
+        .status
+        .as_u16()
+}
+
+/// An upsert is an update of a readable row, and otherwise a creation. It needs a rule for both.
+async fn upserts(user: &User, view: View<'_>, database: &Client) {
+    for (kind, path, key, changed) in [
+        ("User", "/users", "email", "team"),
+        ("Product", "/products", "name", "cost"),
+    ] {
+        let new = json!({key: "new"});
+        for (old, has_change) in view.world.rows[kind]
+            .iter()
+            .chain([&new])
+            .flat_map(|old| [(old, false), (old, true)])
+        {
+            let mut body = json!({key: old[key]});
+            if has_change {
+                body[changed] = if kind == "User" {
+                    json!("west")
+                } else {
+                    json!(9)
+                };
+            }
+            let is_readable = view.rows(kind).iter().any(|row| row["id"] == old["id"]);
+            let expected = match view.write(kind, "Create", &Value::Null, &body) {
+                _ if !view.has_rule(kind, "Create") || !view.has_rule(kind, "Update") => {
+                    view.refusal()
+                }
+                _ if is_readable => view.write(kind, "Update", old, &body),
+                200 if *old == new => 201,
+                200 => 409,
+                refusal => refusal,
+            };
+            let status = user
+                .post(&format!("{path}/upsert?index={key}"), &body)
+                .await
+                .status;
+            assert_eq!(
+                (status.as_u16(), undo(database).await),
+                (expected, status.is_success()),
+                "{body} for {}",
+                view.claims
+            );
+        }
+    }
 }
 
 async fn graphql(user: &User, kind: &str, write: &Write) -> u16 {

@@ -93,8 +93,8 @@ fn condition(declared: &Condition, id: EntityId, model: &Model) -> Result<ModelC
         None if field == System::Id.name() => &Kind::Uuid,
         None => return Err(format!("`{}` has no field `{field}`", entity.name)),
     };
-    if matches!(kind, Kind::Decimal { .. } | Kind::Timestamp) {
-        return Err("must not be a `Decimal` or a `Timestamp`".to_owned());
+    if matches!(kind, Kind::Decimal { .. } | Kind::Timestamp | Kind::Date) || !kind.is_ordered() {
+        return Err("must not be a `Decimal`, `Timestamp`, `Date`, `Json` or list".to_owned());
     }
     let operand = match (claim, values.is_empty()) {
         (Some(claim), true) => Operand::Claim(claim.clone()),

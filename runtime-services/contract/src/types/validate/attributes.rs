@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::Problems;
 use crate::types::{
-    Column, Event, Index, IndexKind, ModelEvent, ModelIndex, Publish, System, TypeCache, bound,
-    name::snake,
+    Column, Event, Index, IndexKind, Kind, ModelEvent, ModelIndex, Publish, SEARCH, System,
+    TypeCache, bound, name::snake,
 };
 
 /// Maximum length of an identifier in PostgreSQL, which truncates longer ones.
@@ -22,7 +22,7 @@ pub(super) fn index(
     let at = format!("{at}.indexes[{name}]");
     check_name(&at, name, problems);
     let suffix = match kind {
-        IndexKind::Plain => "idx",
+        IndexKind::Plain | IndexKind::Search => "idx",
         IndexKind::Unique => "key",
     };
     let identifier = format!("{table}_{}_{suffix}", snake(name));
@@ -45,6 +45,10 @@ pub(super) fn index(
             problems.add(format!("{at}.fields"), format!("`{field}` is listed twice"));
         }
         indexed.push(column);
+        let declared = columns.iter().find(|column| column.name == *field);
+        if let Some(message) = unsuitable(declared.map(|column| &column.kind), index) {
+            problems.add(format!("{at}.fields"), format!("`{field}` {message}"));
+        }
     }
     Some(ModelIndex {
         name: name.clone(),
@@ -53,6 +57,45 @@ pub(super) fn index(
         fields: fields.clone(),
         kind: *kind,
     })
+}
+
+/// Why an index cannot have a field of this kind. A system field has none.
+fn unsuitable(kind: Option<&Kind>, index: &Index) -> Option<&'static str> {
+    /// An entry of an index has about 2,700 bytes, and a character up to four.
+    const ITEM_CHARS_MAX: usize = 600;
+    let is_alone = index.kind == IndexKind::Plain && index.fields.len() == 1;
+    match (kind, index.kind) {
+        (Some(Kind::Text { .. }), _) => None,
+        (_, IndexKind::Search) => Some("must be a Text to be searched"),
+        (Some(Kind::Json { .. }), _) => Some("is a Json, which no index can have"),
+        (Some(Kind::List(_)), _) if !is_alone => {
+            Some("is a list, so it must be the only field of a Plain index")
+        }
+        (Some(Kind::List(item)), _) => {
+            matches!(**item, Kind::Text { max_length } if max_length > ITEM_CHARS_MAX)
+                .then_some("is a list, so it needs a `maxLength` of at most 600 for an index")
+        }
+        _ => None,
+    }
+}
+
+/// A type has one filter `search`, so it needs that name and can have only one such index.
+pub(super) fn check_search(
+    at: &str,
+    indexes: &[Index],
+    columns: &[Column],
+    problems: &mut Problems,
+) {
+    let count = indexes
+        .iter()
+        .filter(|index| index.kind == IndexKind::Search)
+        .count();
+    if count > 1 || count == 1 && columns.iter().any(|column| column.name == SEARCH) {
+        problems.add(
+            format!("{at}.indexes"),
+            "must have at most one index of the kind `Search`, and none beside a field `search`",
+        );
+    }
 }
 
 pub(super) fn event(

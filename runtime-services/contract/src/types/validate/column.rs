@@ -11,6 +11,7 @@ use crate::types::{
 
 /// Default maximum length of a Text.
 const TEXT_LENGTH: usize = 1000;
+const JSON_LENGTH: usize = 10_000;
 const TEXT_LENGTH_MAX: usize = 100_000;
 /// Largest integer that every JSON parser reads exactly (RFC 7493 section 2.2).
 const INT_MAX: i64 = (1 << 53) - 1;
@@ -34,6 +35,7 @@ pub(super) fn of_field(at: &str, field: &Field, problems: &mut Problems) -> Opti
     };
     (problems.found.len() == before).then(|| Column {
         optional: field.optional,
+        locale: field.locale.clone(),
         default,
         ..required(field.name.clone(), column, kind, &field.access)
     })
@@ -112,6 +114,7 @@ fn required(name: String, column: String, kind: Kind, access: &FieldAccess) -> C
         kind,
         optional: false,
         default: None,
+        locale: None,
         on_delete: OnDelete::Refuse,
         read_roles,
         write_roles,
@@ -180,7 +183,7 @@ fn kind(at: &str, field: &Field, problems: &mut Problems) -> Option<Kind> {
     check_members(at, field, problems);
     let kind = match field.kind {
         FieldType::Text => Kind::Text {
-            max_length: text_length(at, field, problems),
+            max_length: length(at, field, problems).unwrap_or(TEXT_LENGTH),
         },
         FieldType::Int => int(at, field, problems),
         FieldType::Decimal => decimal(at, field, problems),
@@ -190,6 +193,15 @@ fn kind(at: &str, field: &Field, problems: &mut Problems) -> Option<Kind> {
             values: field.values.clone(),
         },
         FieldType::Uuid => Kind::Uuid,
+        FieldType::Date => Kind::Date,
+        FieldType::Json => Kind::Json {
+            max_length: length(at, field, problems).unwrap_or(JSON_LENGTH),
+        },
+    };
+    let kind = if field.list {
+        Kind::List(Box::new(kind))
+    } else {
+        kind
     };
     (problems.found.len() == before).then_some(kind)
 }
@@ -197,13 +209,28 @@ fn kind(at: &str, field: &Field, problems: &mut Problems) -> Option<Kind> {
 /// Rejects attributes that have no effect for this type of field.
 fn check_members(at: &str, field: &Field, problems: &mut Problems) {
     let is_number = matches!(field.kind, FieldType::Int | FieldType::Decimal);
-    let has_default = !matches!(field.kind, FieldType::Timestamp | FieldType::Uuid);
+    let has_default = field.list
+        || !matches!(
+            field.kind,
+            FieldType::Timestamp | FieldType::Date | FieldType::Uuid
+        );
+    let is_item = matches!(
+        field.kind,
+        FieldType::Text | FieldType::Int | FieldType::Enum | FieldType::Uuid
+    );
     let members = [
         (
             "maxLength",
             field.max_length.is_some(),
-            field.kind == FieldType::Text,
-            "a Text",
+            matches!(field.kind, FieldType::Text | FieldType::Json),
+            "a Text or a Json",
+        ),
+        ("list", field.list, is_item, "a Text, Int, Enum or Uuid"),
+        (
+            "locale",
+            field.locale.is_some(),
+            field.kind == FieldType::Text && !field.list,
+            "a Text that is no list",
         ),
         ("min", field.min.is_some(), is_number, "an Int or a Decimal"),
         ("max", field.max.is_some(), is_number, "an Int or a Decimal"),
@@ -217,7 +244,7 @@ fn check_members(at: &str, field: &Field, problems: &mut Problems) {
             "default",
             field.default.is_some(),
             has_default,
-            "a Text, Int, Decimal, Bool or Enum",
+            "a Text, Int, Decimal, Bool, Enum, Json or list",
         ),
     ];
     for (member, is_set, is_allowed, of) in members {
@@ -227,6 +254,16 @@ fn check_members(at: &str, field: &Field, problems: &mut Problems) {
                 format!("is allowed only for {of}"),
             );
         }
+    }
+    if field
+        .locale
+        .as_deref()
+        .is_some_and(|locale| !bound::is_locale(locale))
+    {
+        problems.add(
+            format!("{at}.locale"),
+            "must be a language such as `de` or `pt-BR`, or `und`",
+        );
     }
     if field.kind == FieldType::Enum {
         check_values(at, &field.values, problems);
@@ -253,18 +290,17 @@ fn check_values(at: &str, values: &[String], problems: &mut Problems) {
     }
 }
 
-fn text_length(at: &str, field: &Field, problems: &mut Problems) -> usize {
-    let Some(declared) = field.max_length else {
-        return TEXT_LENGTH;
-    };
-    if let Ok(length @ 1..=TEXT_LENGTH_MAX) = usize::try_from(declared) {
-        return length;
-    }
-    problems.add(
-        format!("{at}.maxLength"),
-        format!("must be 1 to {TEXT_LENGTH_MAX}"),
-    );
-    TEXT_LENGTH
+fn length(at: &str, field: &Field, problems: &mut Problems) -> Option<usize> {
+    let length = usize::try_from(field.max_length?)
+        .ok()
+        .filter(|length| (1..=TEXT_LENGTH_MAX).contains(length));
+    parsed(
+        at,
+        "maxLength",
+        length,
+        &format!("must be 1 to {TEXT_LENGTH_MAX}"),
+        problems,
+    )
 }
 
 fn int(at: &str, field: &Field, problems: &mut Problems) -> Kind {
@@ -337,7 +373,11 @@ pub(super) fn literal(text: &str, kind: &Kind) -> Option<Literal> {
             .iter()
             .any(|value| value == text)
             .then(|| Literal::Text(text.to_owned())),
-        Kind::Timestamp | Kind::Uuid | Kind::Reference { .. } => None,
+        Kind::Json { .. } => ["{}", "[]"]
+            .contains(&text)
+            .then(|| Literal::Json(text.to_owned())),
+        Kind::List(_) => (text == "[]").then_some(Literal::EmptyList),
+        Kind::Timestamp | Kind::Date | Kind::Uuid | Kind::Reference { .. } => None,
     }
 }
 
