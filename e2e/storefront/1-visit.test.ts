@@ -3,7 +3,7 @@
 import AxeBuilder from '@axe-core/playwright';
 import { expect, type Page, test } from '@playwright/test';
 import { button, launch, link, open, order, signIn, visit, writeReview } from './browser';
-import { ADMIN, edgeAddress } from './cluster';
+import { ADMIN, edgeAddress, orlop } from './cluster';
 import { Customer } from './customer';
 
 /** Checks the accessibility and the width of the page, on a narrow and on a wide screen. */
@@ -96,4 +96,84 @@ test('a customer browses, orders, writes a review, goes offline and comes back',
     await expect(page.getByText('€31.50')).toBeVisible({ timeout: 1000 });
   }).toPass({ timeout: 60_000 });
   expect(errors).toEqual([]);
+});
+
+test('a changed price needs a new consent, and the button Back makes no second order', async () => {
+  await using browser = await launch();
+  const [page, staff] = [await visit(browser, []), await visit(browser, [])];
+  await open(staff, '/staff');
+  await signIn(staff, ADMIN);
+  const setPrice = async (euros: string) => {
+    await open(staff, '/staff');
+    await staff.getByLabel('Coral planter').fill(euros);
+    await staff.getByLabel('Coral planter').press('Enter');
+    await expect(button(staff, 'Saved')).toBeVisible();
+  };
+  await setPrice('18.00');
+  await open(page, '/');
+  await button(page, 'Add Coral planter').click();
+  await open(page, '/checkout');
+  await signIn(page);
+  // The catalogue may come from the edge with an older price. A new page reads the cart with today's.
+  await expect(async () => {
+    await page.reload();
+    await expect(page.getByText('Total: €18.00')).toBeVisible({ timeout: 3000 });
+  }).toPass({ timeout: 60_000 });
+  await expect(page.getByRole('listitem')).toHaveText(/1 × Coral planter/);
+
+  await setPrice('99.00');
+  await page.getByLabel('Address').fill('1 Quay\nPort');
+  await button(page, 'Place the order').click();
+  await expect(page.getByText('The total has changed')).toBeVisible();
+  await expect(page.getByText('Total: €99.00')).toBeVisible();
+  await button(page, 'Place the order').dblclick();
+  await expect(page.getByRole('article')).toContainText('your order of €99.00');
+  expect(await page.getByRole('article').innerText()).toContain('1 Quay\nPort');
+  await page.goBack();
+  await expect(page.getByText('Your cart is empty.')).toBeVisible();
+  await open(page, '/orders');
+  await expect(page.getByRole('article')).toHaveCount(1);
+});
+
+test('a customer who has forgotten the password chooses a new one', async () => {
+  await using browser = await launch();
+  const page = await visit(browser, []);
+  await open(page, '/sign-in');
+  const { email } = await signIn(page);
+  await button(page, 'Sign out').click();
+  await link(page, 'I forgot my password').click();
+  await expect(button(page, 'Send a link')).toBeVisible();
+  await page.getByLabel('Email').fill(email);
+  await inspect(page, 'forgotten-password');
+  await button(page, 'Send a link').click();
+
+  // The shop has no mail server here, so the job becomes a dead letter.
+  const token = async () => {
+    const letter = await orlop('queue', 'peek', 'mails.dead', '--filter', email, '-o', 'json');
+    return /token\W+?([\w-]+)/.exec(letter)?.[1];
+  };
+  await expect.poll(token, { timeout: 120_000, intervals: [3000] }).toBeDefined();
+  await open(page, `/new-password#${await token()}`);
+  await page.getByLabel('New password').fill('a new password');
+  await inspect(page, 'new-password');
+  await button(page, 'Save').click();
+  await button(page, 'Sign out').click();
+  await signIn(page, { email, password: 'a new password' });
+});
+
+test('the API searches, an unknown page leads back, and the explorer fits a telephone', async () => {
+  await using browser = await launch();
+  const page = await visit(browser, []);
+  await open(page, '/no-such-page');
+  await link(page, 'Go to the catalogue').click();
+  // Only the API ignores accents and signs.
+  await page.getByLabel('Search').fill('Téapot, night');
+  await expect(page.getByRole('listitem')).toHaveText(/Night watch teapot/);
+
+  await page.setViewportSize({ width: 360, height: 700 });
+  await page.goto('/api/graphql');
+  await page.getByLabel('Query').fill('{ products(where: { search: "harb" }) { items { name } } }');
+  await page.getByRole('button', { name: 'Run' }).click();
+  await expect(page.locator('#response')).toContainText('Harbour mug');
+  expect((await page.getByLabel('Query').boundingBox())?.width).toBeGreaterThan(300);
 });

@@ -37,6 +37,8 @@ spec:
           - name: notices
             retry: { attempts: 10, backoff: 1s, maxBackoff: 1m }
             deadLetter: { keep: 168h }
+          - name: mails
+            deadLetter: { keep: 1h } # as long as the token in such a job is valid
     - name: log # a stream that any number of consumers can read
       kafka:
         storage: 1Gi
@@ -53,8 +55,10 @@ spec:
         rates:
           - { name: graphql, requests: 600, window: 1m, per: User, path: /graphql }
           - { name: sign-up, requests: 30, window: 1h, path: /auth/sign-up }
+          - { name: forgotten, requests: 30, window: 1h, path: /auth/forgot-password }
         withoutCache: Local
       graphql:
+        explorer: true
         fields:
           - of: Product
             name: rating
@@ -81,6 +85,7 @@ spec:
             - { name: own, roles: [authenticated], allow: [Read], where: [{ field: id, claim: sub }] }
             - { name: customers, roles: [staff, checkout], allow: [Read] }
             - { name: all, roles: [admin], allow: [Read, Write] }
+          events: [{ name: reset, when: PasswordForgotten, publish: { queue: mails }, payload: [email] }]
         - name: Product
           fields:
             - { name: slug, type: Text, maxLength: 80 }
@@ -89,7 +94,9 @@ spec:
             - { name: priceCents, type: Int, min: "1", max: "1000000" }
             - { name: shape, type: Enum, values: [mug, bowl, vase, teapot, jug, planter] }
             - { name: glaze, type: Text, maxLength: 7 }
-          indexes: [{ name: slug, fields: [slug], kind: Unique }]
+          indexes:
+            - { name: slug, fields: [slug], kind: Unique }
+            - { name: words, fields: [name, description], kind: Search }
           cache: { class: product }
           access:
             - { name: browse, roles: [anonymous], allow: [Read] }
@@ -197,6 +204,10 @@ spec:
       source: { rabbitmq: { broker: mq, queue: notices } }
       handler: { http: { service: cart, path: /jobs/notice, timeout: 30s } }
       scale: { min: 1, max: 4 }
+    - name: mails
+      source: { rabbitmq: { broker: mq, queue: mails } }
+      handler: { http: { service: cart, path: /jobs/mail, timeout: 30s } }
+      scale: { max: 1 }
     - name: purchases
       source: { kafka: { broker: log, topic: purchases } }
       handler: { http: { service: recommendations, path: /purchases, timeout: 10s } }

@@ -5,8 +5,13 @@ import { type Api, anonymous, type Product, unless } from './api';
 import { type Line, readSession, writeSession } from './sessions';
 
 const Lines = z.array(z.object({ product: z.uuid(), quantity: z.int().min(1).max(99) })).max(50);
-/** The browser repeats a checkout with the same `key` if it got no answer. The API then makes one order. */
-const Checkout = z.object({ address: z.string().trim().min(1).max(500), key: z.uuid() });
+const Checkout = z.object({
+  address: z.string().trim().min(1, 'Please enter your address.').max(500),
+  /** The browser repeats a checkout with the same key if it got no answer. The API then makes one order. */
+  key: z.uuid(),
+  /** The total that the customer has seen. Without it, a program accepts today's prices. */
+  seenCents: z.int().optional(),
+});
 
 export function cartRoutes(api: Api): Router {
   return Router()
@@ -20,7 +25,7 @@ export function cartRoutes(api: Api): Router {
     })
     .post('/api/cart/checkout', async (request, response) => {
       const customer = await userOf(request);
-      const { address, key } = Checkout.parse(request.body);
+      const { address, key, seenCents } = Checkout.parse(request.body);
       const { lines, ordered } = await readSession(request);
       if (ordered?.key === key) return void response.status(201).json({ id: ordered.id });
       const items = (await withProducts(lines)).map(({ product, quantity }) => ({
@@ -31,6 +36,9 @@ export function cartRoutes(api: Api): Router {
       }));
       if (items.length === 0) throw new HttpError(409, 'Your cart is empty.');
       const totalCents = items.reduce((sum, item) => sum + item.priceCents * item.quantity, 0);
+      if (seenCents !== undefined && seenCents !== totalCents) {
+        throw new HttpError(409, 'The total has changed, so nothing was ordered. Please check it again.');
+      }
       const order = { customer, address, totalCents, items };
       const { id } = await api<{ id: string }>('/orders', order, `${customer}-${key}`);
       await writeSession(request, response, { lines: [], ordered: { key, id } });

@@ -1,5 +1,5 @@
 import express, { type ErrorRequestHandler, type Router } from 'express';
-import { prettifyError, ZodError } from 'zod';
+import { ZodError } from 'zod';
 import { log, traceRequests } from './trace';
 
 /** A failure whose message the client may read. */
@@ -34,7 +34,7 @@ export function serve(...routers: Router[]): void {
 /** Answers in the format of Orlop's API, so that the frontend has one way to read an error. */
 const reportError: ErrorRequestHandler = (error: Error & { status?: number }, _request, response, _next) => {
   const answer = (status: number, detail: string) => void response.status(status).json({ status, detail });
-  if (error instanceof ZodError) return answer(422, prettifyError(error));
+  if (error instanceof ZodError) return answer(422, error.issues.map((issue) => issue.message).join(' '));
   if (error.status && error.status < 500) return answer(error.status, error.message);
   log('error', 'a request has failed', { error: error.stack, cause: error.cause && String(error.cause) });
   answer(error.status ?? 500, 'The shop is not available. Please try again.');

@@ -1,6 +1,7 @@
 import { type FormEvent, useState } from 'react';
 import { useAppDispatch } from '../store';
 import { signIn } from '../store/session';
+import { Link } from './Link';
 import { Problem } from './Problem';
 
 export function SignInForm() {
@@ -38,6 +39,9 @@ export function SignInForm() {
       <button type="button" className="cursor-pointer underline" onClick={() => setNew(!isNew)}>
         {isNew ? 'I have an account' : 'I am new here'}
       </button>
+      <Link href="/forgotten-password" className="text-center underline">
+        I forgot my password
+      </Link>
     </form>
   );
 }

@@ -15,6 +15,11 @@ export const PRODUCT = 'id slug name description priceCents shape glaze rating {
 /** The catalogue is one page of the API, so that the browser can store it and search it offline. */
 export const CATALOGUE = `{ products(sort: [{ createdAt: ASC }], limit: 200) { items { ${PRODUCT} } } }`;
 
+/** Finds the products that have a word beginning like each of these, by the index `words` in app.yaml. */
+export const SEARCH = `query ($words: String) {
+  products(where: { search: $words }, sort: [{ createdAt: ASC }], limit: 200) { items { ${PRODUCT} } }
+}`;
+
 export interface Products {
   products: { items: Product[] };
 }

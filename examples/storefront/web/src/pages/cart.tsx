@@ -4,13 +4,12 @@ import { Picture } from '../components/Picture';
 import { price } from '../lib/product';
 import { useOnline } from '../lib/useOnline';
 import { useAppDispatch, useAppSelector } from '../store';
-import { changeQuantity } from '../store/cart';
+import { changeQuantity, totalOf } from '../store/cart';
 
 export default function Cart() {
   const dispatch = useAppDispatch();
   const lines = useAppSelector((state) => state.cart.lines);
   const isOnline = useOnline();
-  const total = lines.reduce((sum, { product, quantity }) => sum + product.priceCents * quantity, 0);
   return (
     <Page title="Cart">
       <h1>Your cart</h1>
@@ -43,7 +42,7 @@ export default function Cart() {
       </ul>
       {lines.length > 0 && (
         <div className="flex max-w-2xl items-center justify-between">
-          <p className="text-xl">Total: {price(total)}</p>
+          <p className="text-xl">Total: {price(totalOf(lines))}</p>
           {isOnline && (
             <Link href="/checkout" className="button">
               Check out

@@ -1,8 +1,9 @@
-// What signed-in users read and change with GraphQL. The access rules in app.yaml decide what each one gets.
+// What the browser reads and changes with GraphQL. The access rules in app.yaml decide what each one gets.
 
 import { type BaseQueryFn, createApi } from '@reduxjs/toolkit/query/react';
+import type { Item } from '../components/Items';
 import { graphql } from '../lib/http';
-import { CATALOGUE, type Product, type Products } from '../lib/product';
+import { CATALOGUE, type Product, type Products, SEARCH } from '../lib/product';
 import { authorization } from './session';
 
 export interface Order {
@@ -11,19 +12,23 @@ export interface Order {
   state: 'placed' | 'shipped';
   address: string;
   totalCents: number;
-  items: { items: { id: string; name: string; quantity: number; priceCents: number }[] };
+  items: { items: Item[] };
   notices: { items: { id: string; text: string }[] };
 }
 
 const ORDER = `id createdAt state address totalCents
   items(limit: 50) { items { id name quantity priceCents } } notices(limit: 2) { items { id text } }`;
 
-const baseQuery: BaseQueryFn<[string, object?], unknown, { message: string }> = async (
-  [query, variables],
-  { dispatch },
-) => {
+const baseQuery: BaseQueryFn<
+  [string, object?],
+  unknown,
+  { message: string },
+  { isPublic?: boolean }
+> = async ([query, variables], { dispatch }, options) => {
   try {
-    return { data: await graphql(query, variables, await dispatch(authorization())) };
+    return {
+      data: await graphql(query, variables, options?.isPublic ? {} : await dispatch(authorization())),
+    };
   } catch (error) {
     return { error: { message: error instanceof Error ? error.message : String(error) } };
   }
@@ -63,6 +68,11 @@ export const api = createApi({
       query: () => [CATALOGUE],
       transformResponse: (data: Products) => data.products.items,
       providesTags: ['Product'],
+    }),
+    search: build.query<Product[], string>({
+      query: (words) => [SEARCH, { words }],
+      transformResponse: (data: Products) => data.products.items,
+      extraOptions: { isPublic: true },
     }),
     setPrice: build.mutation<unknown, { id: string; cents: number }>({
       query: (variables) => [

@@ -1,7 +1,7 @@
 // The cart changes in the browser at once, also offline. The cart service gets it as soon as it can.
 
 import { createSlice, type PayloadAction } from '@reduxjs/toolkit';
-import { request } from '../lib/http';
+import { HttpError, request } from '../lib/http';
 import type { Product } from '../lib/product';
 import type { Thunk } from '.';
 import { authorization } from './session';
@@ -20,6 +20,9 @@ export interface Cart {
 }
 
 export const QUANTITY_MAX = 99;
+
+export const totalOf = (lines: Line[]): number =>
+  lines.reduce((sum, { product, quantity }) => sum + product.priceCents * quantity, 0);
 
 export const cart = createSlice({
   name: 'cart',
@@ -49,14 +52,23 @@ export const synchronise = (): Thunk<void> => (dispatch, getState) =>
     if (getState().cart === before) dispatch(cart.actions.replaced({ ...before, lines, isSaved: true }));
   }).catch((error) => console.warn('the cart is only stored in this browser', error));
 
+/** Orders the cart for the total that the page shows. If that is no longer true, the cart gets today's prices. */
 export const checkOut =
-  (address: string): Thunk<void> =>
+  (address: string, seenCents: number): Thunk<void> =>
   (dispatch, getState) =>
     inTurn(async () => {
       const { lines, key } = getState().cart;
       const headers = await dispatch(authorization());
       await save(lines);
-      await request('POST', '/api/cart/checkout', { address, key }, headers);
+      try {
+        await request('POST', '/api/cart/checkout', { address, key, seenCents }, headers);
+      } catch (error) {
+        if (error instanceof HttpError && error.status === 409) {
+          const current = await request<Line[]>('GET', '/api/cart');
+          dispatch(cart.actions.replaced({ lines: current, isSaved: true, key }));
+        }
+        throw error;
+      }
       dispatch(cart.actions.replaced(cart.getInitialState()));
     });
 

@@ -21,7 +21,7 @@ export const session = createSlice({
 let token: { value: string; user: string; until: number } | undefined;
 
 const getToken =
-  (route: 'login' | 'sign-up' | 'refresh', body: object): Thunk<void> =>
+  (route: 'login' | 'sign-up' | 'refresh' | 'reset-password', body: object): Thunk<void> =>
   async (dispatch) => {
     const { accessToken } = await request<{ accessToken: string }>('POST', `/api/auth/${route}`, body);
     const claims = JSON.parse(
@@ -39,6 +39,10 @@ const getToken =
 
 export const signIn = (route: 'login' | 'sign-up', email: string, password: string) =>
   getToken(route, { email, password, cookie: true });
+
+/** Signs in with the token from a mail, and replaces the password. */
+export const resetPassword = (mailed: string, password: string) =>
+  getToken('reset-password', { token: mailed, password, cookie: true });
 
 export const signOut = (): Thunk<void> => async (dispatch) => {
   await request('POST', '/api/auth/logout', {});
