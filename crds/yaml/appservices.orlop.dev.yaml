@@ -425,6 +425,14 @@ spec:
                         x-kubernetes-validations:
                         - message: must be at least 1s and at most 5m
                           rule: duration(self) >= duration('1s') && duration(self) <= duration('5m')
+                      transactionWrites:
+                        description: |-
+                          Maximum number of writes of a request to `/transaction`, to which the rates of collections do
+                          not apply. Default: that route does not exist.
+                        format: int32
+                        maximum: 500.0
+                        minimum: 1.0
+                        type: integer
                       trustedProxies:
                         description: |-
                           Addresses of the proxies in `X-Forwarded-For`. The last other one is the client.
@@ -469,7 +477,7 @@ spec:
                               allow:
                                 description: |-
                                   Allowed actions. `Read` gets, lists and counts objects. `Write` includes `Create`, `Update`
-                                  and `Delete`.
+                                  and `Delete`. `Import` creates objects with their own ids and times, and without events.
                                 items:
                                   description: Action of a caller.
                                   enum:
@@ -478,8 +486,9 @@ spec:
                                   - Update
                                   - Delete
                                   - Write
+                                  - Import
                                   type: string
-                                maxItems: 5
+                                maxItems: 6
                                 minItems: 1
                                 type: array
                                 x-kubernetes-list-type: set
@@ -518,8 +527,8 @@ spec:
                                     field:
                                       description: |-
                                         `id`, a field or a relation, also behind relations and inverses, as in `team.memberships.user`.
-                                        One object of an inverse must meet all conditions behind it. It must not be a `Decimal` or a
-                                        `Timestamp`.
+                                        One object of an inverse must meet all conditions behind it. It must be a `Text`, `Int`,
+                                        `Bool`, `Enum` or `Uuid`, and no list.
                                       maxLength: 163
                                       minLength: 1
                                       pattern: ^[a-z][A-Za-z0-9]*([.][a-z][A-Za-z0-9]*){0,3}$
@@ -618,11 +627,15 @@ spec:
                                     type: string
                                 type: object
                               when:
-                                description: Change that publishes the job.
+                                description: |-
+                                  Change that publishes the job. `PasswordForgotten` and `AddressUnverified` are for the type of
+                                  the users, and add a `token` that your worker sends by mail.
                                 enum:
                                 - Created
                                 - Updated
                                 - Deleted
+                                - PasswordForgotten
+                                - AddressUnverified
                                 type: string
                             required:
                             - name
@@ -650,8 +663,22 @@ spec:
                               default:
                                 description: |-
                                   Value that is used if a client sends none, and for objects from before the field was
-                                  declared. Not allowed for `Timestamp` and `Uuid`. Default: none.
+                                  declared. Not allowed for `Timestamp`, `Date` and `Uuid`. A `Json` can have `{}` or `[]`.
+                                  Default: none.
                                 maxLength: 1000
+                                type: string
+                              list:
+                                description: |-
+                                  Whether the value is a list of at most 200 values of a `Text`, `Int`, `Enum` or `Uuid`. Its only
+                                  `default` is `[]`. Default: false.
+                                type: boolean
+                              locale:
+                                description: |-
+                                  Language in whose order a `Text` is sorted and compared, such as `de`, or `und` for none in
+                                  particular. Numbers in it count by their value. Default: the order of the database.
+                                maxLength: 13
+                                minLength: 2
+                                pattern: ^[a-z]{2,3}(-[A-Za-z]{2,4}){0,2}$
                                 type: string
                               max:
                                 description: "Maximum of an `Int` or a `Decimal`. Default: the maximum of the type."
@@ -659,7 +686,7 @@ spec:
                                 minLength: 1
                                 type: string
                               maxLength:
-                                description: "Maximum number of characters of a `Text`. Default: 1000."
+                                description: "Maximum number of characters of a `Text` or a `Json`. Default: 1000, or 10,000 for a `Json`."
                                 format: int32
                                 maximum: 100000.0
                                 minimum: 1.0
@@ -703,8 +730,8 @@ spec:
                               type:
                                 description: |-
                                   Type of the value. An `Int` is at most 2^53 - 1. A `Decimal` has at most 20 digits before
-                                  and 10 after the point. Values of `Decimal`, `Timestamp`, `Enum` and `Uuid` are strings in
-                                  JSON.
+                                  and 10 after the point. Values of `Decimal`, `Timestamp`, `Date`, `Enum` and `Uuid` are strings
+                                  in JSON. A `Json` is any value, which the API stores and returns whole.
                                 enum:
                                 - Text
                                 - Int
@@ -713,6 +740,8 @@ spec:
                                 - Timestamp
                                 - Enum
                                 - Uuid
+                                - Date
+                                - Json
                                 type: string
                               values:
                                 description: >-
@@ -766,10 +795,12 @@ spec:
                               kind:
                                 description: |-
                                   `Plain`: objects can have the same values. `Unique`: a second object with the same values is
-                                  rejected with status 409. Default: `Plain`.
+                                  rejected with status 409. `Search`: the filter `search` finds the words of these texts.
+                                  Default: `Plain`.
                                 enum:
                                 - Plain
                                 - Unique
+                                - Search
                                 type: string
                               name:
                                 description: Name of the index.
@@ -835,6 +866,16 @@ spec:
                                 maxLength: 40
                                 minLength: 1
                                 pattern: ^[a-z][A-Za-z0-9]*$
+                                type: string
+                              onDelete:
+                                description: |-
+                                  What happens to this object when the other one is deleted, whatever its access rules say.
+                                  `Refuse`: the deletion gets status 409. `Delete`: it is deleted too. `Clear`: its optional
+                                  reference becomes null. Default: `Refuse`.
+                                enum:
+                                - Refuse
+                                - Delete
+                                - Clear
                                 type: string
                               optional:
                                 description: "Whether the reference can be null. Default: false."

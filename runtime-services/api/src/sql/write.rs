@@ -21,12 +21,14 @@ use crate::{
 
 const NEXT_VERSION: &str = r#""version" = "version" + 1, "updated_at" = now()"#;
 
-/// Inserts objects of one type. There must be at least one. `answer` must be flat.
+/// Inserts objects of one type. There must be at least one. `answer` must be flat. `further` are
+/// expressions for more columns, which PostgreSQL evaluates after the change.
 pub(crate) fn insert(
     model: &Model,
     entity: EntityId,
     objects: &[&NewObject],
     answer: Option<&Selection>,
+    further: Option<&str>,
 ) -> Sql {
     let declared = model.entity(entity);
     let mut builder = Builder::new(model);
@@ -54,7 +56,7 @@ pub(crate) fn insert(
     Sql {
         // The text depends on the number of objects, and few numbers are used again.
         is_prepared: objects.len() == 1,
-        ..returning(builder, &[(entity, insert)], answer)
+        ..returning(builder, &[(entity, insert)], answer, further)
     }
 }
 
@@ -96,7 +98,7 @@ pub(crate) fn update(
         "update \"{}\" set {changes}{NEXT_VERSION} where \"id\" = {id}{versions}",
         declared.table
     );
-    returning(builder, &[(entity, update)], answer)
+    returning(builder, &[(entity, update)], answer, None)
 }
 
 /// Locks one object against changes and new references. Columns: the result of each check, then
@@ -155,7 +157,7 @@ pub(crate) fn clear(model: &Model, entity: EntityId, column: &str, ids: &[Uuid])
     let update = format!(
         "update \"{table}\" set \"{column}\" = null, {NEXT_VERSION} where \"id\" = any({ids})"
     );
-    returning(builder, &[(entity, update)], None)
+    returning(builder, &[(entity, update)], None, None)
 }
 
 /// Deletes objects of several types, and returns them as they were. PostgreSQL checks the foreign keys
@@ -170,14 +172,16 @@ pub(crate) fn delete(model: &Model, objects: &[(EntityId, Vec<Uuid>)]) -> Sql {
         )
     });
     let deletions: Vec<_> = deletions.collect();
-    returning(builder, &deletions, None)
+    returning(builder, &deletions, None, None)
 }
 
 fn returning(
     mut builder: Builder<'_>,
     writes: &[(EntityId, String)],
     answer: Option<&Selection>,
+    further: Option<&str>,
 ) -> Sql {
+    let further = further.map_or_else(String::new, |columns| format!(", {columns}"));
     let (mut named, mut selects) = (Vec::new(), Vec::new());
     for (entity, write) in writes {
         let declared = builder.model.entity(*entity);
@@ -191,7 +195,7 @@ fn returning(
         });
         named.push(format!("{alias} as ({write} returning *)"));
         selects.push(format!(
-            "select {alias}.\"id\", {alias}.\"version\", {answer}::text, {whole}::text, {} from {alias}",
+            "select {alias}.\"id\", {alias}.\"version\", {answer}::text, {whole}::text, {}{further} from {alias}",
             entity.index()
         ));
     }
@@ -226,7 +230,7 @@ mod tests {
         };
         let answer = access.selection(warehouse);
         let texts = [
-            insert(model, warehouse, &[&object, &object], Some(&answer)).text,
+            insert(model, warehouse, &[&object, &object], Some(&answer), None).text,
             update(model, &target, &[(0, Value::Int(8))], Some(&answer)).text,
             delete(model, &[(warehouse, vec![Uuid::nil()])]).text,
         ];

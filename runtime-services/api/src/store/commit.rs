@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use deadpool_postgres::{Client, Transaction};
 use tokio::time::{Instant, sleep, timeout_at};
-use tokio_postgres::types::Type;
+use tokio_postgres::{Row, types::Type};
 
 use super::{
     StoreError,
@@ -50,20 +50,15 @@ impl Commits {
     /// [`StoreError::Disconnected`] only if the commit was not sent.
     pub(super) async fn send(&self, transaction: Transaction<'_>) -> Result<Commit, StoreError> {
         let receipt = self.receipt(&transaction).await?;
-        let result = transaction.commit().await.map_err(StoreError::from);
-        match (result, receipt) {
-            (Ok(()), _) => Ok(Commit::Answered),
-            (Err(StoreError::Disconnected(error)), Some(receipt)) => {
-                let error = &*error as &dyn std::error::Error;
-                tracing::info!(error, "a commit has no answer; asking for its outcome");
-                Ok(Commit::Unanswered(receipt))
-            }
-            (Err(error), _) => Err(error.unrepeatable()),
-        }
+        Commit::of(transaction.commit().await, receipt)
+    }
+
+    pub(super) fn have_receipts(&self) -> bool {
+        !self.lacks_receipts.load(Ordering::Relaxed)
     }
 
     async fn receipt(&self, transaction: &Transaction<'_>) -> Result<Option<Receipt>, StoreError> {
-        if self.lacks_receipts.load(Ordering::Relaxed) {
+        if !self.have_receipts() {
             return Ok(None);
         }
         match Receipt::read(transaction).await {
@@ -83,6 +78,22 @@ impl Commits {
 }
 
 impl Commit {
+    /// `answer` is the result of the statement `COMMIT`.
+    pub(super) fn of(
+        answer: Result<(), tokio_postgres::Error>,
+        receipt: Option<Receipt>,
+    ) -> Result<Self, StoreError> {
+        match (answer.map_err(StoreError::from), receipt) {
+            (Ok(()), _) => Ok(Self::Answered),
+            (Err(StoreError::Disconnected(error)), Some(receipt)) => {
+                let error = &*error as &dyn std::error::Error;
+                tracing::info!(error, "a commit has no answer; asking for its outcome");
+                Ok(Self::Unanswered(receipt))
+            }
+            (Err(error), _) => Err(error.unrepeatable()),
+        }
+    }
+
     /// Returns a connection if the transaction is committed. `client` is the one of the commit.
     ///
     /// # Errors
@@ -122,17 +133,24 @@ impl Commit {
 }
 
 impl Receipt {
-    async fn read(transaction: &Transaction<'_>) -> Result<Self, StoreError> {
-        let select = format!(
-            "select pg_current_xact_id()::text, {INCARNATION}, pg_current_wal_insert_lsn()::text"
-        );
-        let statement = transaction.prepare_cached(&select).await?;
-        let row = transaction.query_one(&statement, &[]).await?;
+    /// The three expressions for [`Self::of_last_columns`].
+    pub(super) fn columns() -> String {
+        format!("pg_current_xact_id()::text, {INCARNATION}, pg_current_wal_insert_lsn()::text")
+    }
+
+    pub(super) fn of_last_columns(row: &Row) -> Result<Self, StoreError> {
+        let first = row.len().saturating_sub(3);
         Ok(Self {
-            id: row.try_get(0)?,
-            incarnation: row.try_get(1)?,
-            position: row.try_get(2)?,
+            id: row.try_get(first)?,
+            incarnation: row.try_get(first + 1)?,
+            position: row.try_get(first + 2)?,
         })
+    }
+
+    async fn read(transaction: &Transaction<'_>) -> Result<Self, StoreError> {
+        let select = format!("select {}", Self::columns());
+        let statement = transaction.prepare_cached(&select).await?;
+        Self::of_last_columns(&transaction.query_one(&statement, &[]).await?)
     }
 
     /// Result of `pg_xact_status`, or `None` if the id may belong to another transaction.

@@ -10,6 +10,7 @@ mod error;
 mod executor;
 pub(crate) mod idempotency;
 mod json;
+mod lone_insert;
 mod migrate;
 pub(crate) mod pool;
 mod primary;

@@ -90,6 +90,19 @@ impl Store {
         batch: &Batch,
         current: &AtomicUsize,
     ) -> Result<Vec<Outcome>, StoreError> {
+        if let Some(creation) = self.lone_insert(batch) {
+            current.store(0, Ordering::Relaxed);
+            match self.insert_alone(&client, creation).await {
+                // The usual way finds out whether the database only lacks the functions for receipts.
+                Err(StoreError::Internal(_)) => {}
+                inserted => {
+                    let (row, commit) = inserted?;
+                    current.store(usize::MAX, Ordering::Relaxed);
+                    self.finish(client, deadline, commit, None).await?;
+                    return Ok(vec![self.created(creation, &batch.collection, row)]);
+                }
+            }
+        }
         let transaction = client.transaction().await?;
         if let Some(request) = &batch.request
             && let Some(stored) = request.begin(&transaction).await?

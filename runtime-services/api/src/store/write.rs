@@ -34,7 +34,7 @@ pub(super) struct Written {
     /// JSON of all members. Empty if the type has no events.
     whole: String,
     /// Set if the statement has selected the answer.
-    answer: Option<Row>,
+    pub(super) answer: Option<Row>,
 }
 
 impl Written {
@@ -83,11 +83,16 @@ impl Store {
             )
             .await?;
         }
-        Ok(Outcome {
+        Ok(self.created(creation, collection, row))
+    }
+
+    pub(super) fn created(&self, creation: &Creation, collection: &str, row: Row) -> Outcome {
+        let Creation { object, answer, .. } = creation;
+        Outcome {
             location: format!("{collection}/{}", object.id),
             tag: self.tag(object.entity, &answer.without_related(), &row),
             json: row.json,
-        })
+        }
     }
 
     /// Updates the object of `target` if the access rules and the precondition allow it.
@@ -197,7 +202,7 @@ impl Store {
             }
             for (entity, objects) in by_entity {
                 let answer = flat(answer).filter(|_| created.is_none());
-                let sql = write::insert(&self.model, entity, &objects, answer);
+                let sql = write::insert(&self.model, entity, &objects, answer, None);
                 let written = self.write(transaction, &sql).await?;
                 let declared = self.model.entity(entity);
                 for on in events {

@@ -7,7 +7,7 @@ use std::{
 };
 
 use futures::future::join_all;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 
 use crate::{
@@ -61,11 +61,16 @@ impl Tier {
         .await;
     }
 
-    /// Sends a write without an idempotency key, and returns when it waits for `event`.
+    /// Creates a warehouse, which takes one statement, and returns when its commit waits for `event`.
     async fn write_until(&self, event: &str) -> JoinHandle<Answer> {
+        self.post_until("/api/warehouses", json!({"number": 1}), event)
+            .await
+    }
+
+    /// The same for any write without an idempotency key.
+    async fn post_until(&self, path: &'static str, body: Value, event: &str) -> JoinHandle<Answer> {
         let api = self.server.api;
-        let write = async move { api.post("/api/warehouses", &json!({"number": 1})).await };
-        let write = tokio::spawn(write);
+        let write = tokio::spawn(async move { api.post(path, &body).await });
         let old = database(&self.old).await;
         let waiting = format!("pg_stat_activity where query = 'COMMIT' and wait_event = '{event}'");
         until("the commit waits", async || {
@@ -145,6 +150,23 @@ async fn a_commit_that_took_effect_without_an_answer_is_not_repeated() {
     let path = created.header("location");
     tier.server.api.get(path).await.expect(200);
     assert_eq!(warehouses(&tier.new).await, 1);
+}
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn an_unanswered_commit_of_several_statements_is_not_repeated() {
+    let mut tier = Tier::start(None).await;
+    tier.hold_commits().await;
+    let (upsert, product) = (
+        "/api/products/upsert?index=sku",
+        json!({"sku": "a", "price": "1"}),
+    );
+    let write = tier.post_until(upsert, product, "SyncRep").await;
+    tier.old.shut_down().await;
+    tier.promote().await;
+    // A second attempt would update the product, and answer with 200.
+    assert_eq!(write.await.unwrap().expect(201).json()["version"], 1);
+    assert_eq!(count(&database(&tier.new).await, "product").await, 1);
 }
 
 #[tokio::test]
