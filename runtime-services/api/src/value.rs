@@ -100,6 +100,14 @@ impl Value {
         };
         value.ok_or_else(|| format!("must be {}", description(kind)))
     }
+
+    /// Converts the text of a value that a row has had, from a cursor or a token. It may be a value of an
+    /// Enum that only another revision allows.
+    pub(crate) fn from_stored(kind: &Kind, text: &str) -> Option<Self> {
+        let any_text = Kind::Text { max_length: 0 };
+        let is_enum = matches!(kind, Kind::Enum { .. });
+        Self::from_text(if is_enum { &any_text } else { kind }, text).ok()
+    }
 }
 
 impl From<&Literal> for Value {

@@ -224,7 +224,7 @@ impl Access<'_> {
             let mut rule = self.rule(parent.to, action)?;
             // A new part changes a parent that exists. The rule for `Create` alone would admit the
             // parents of other users, because it needs no condition on a field with `setFrom`.
-            if action == Action::Create {
+            if matches!(action, Action::Create | Action::Import) {
                 let changeable = self.rule(parent.to, Action::Update);
                 let own = self.with_own_claims(parent.to);
                 rule = Predicate::all([rule, Predicate::any(changeable.into_iter().chain([own]))]);

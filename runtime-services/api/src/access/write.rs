@@ -127,7 +127,9 @@ impl Access<'_> {
         precondition: Precondition,
     ) -> Result<Target, Rejection> {
         let rule = self.allowed(entity, Action::Delete)?;
-        let checks = [self.present_rights(entity), self.check(entity, rule)];
+        let mut reached = self.model.reached_by_deletion(entity).into_iter();
+        let rights = reached.find_map(|changed| self.present_rights(changed));
+        let checks = [rights, self.check(entity, rule)];
         Ok(Target {
             id,
             rows: Rows::unchecked(entity, self.known(entity)),
@@ -155,7 +157,7 @@ impl Access<'_> {
         };
         let has = |field: &str, claim: &Json| {
             member::named(self.model.entity(users), field).map_or(Predicate::FALSE, |member| {
-                let values = Vec::from_iter(of_claim(&member.kind, claim));
+                let values = Vec::from_iter(of_own_claim(&member.kind, claim));
                 Predicate::one_of(member, values)
             })
         };
@@ -270,6 +272,18 @@ impl Access<'_> {
             predicate,
             refusal: Refusal::Forbidden(self.model.entity(entity).name.clone()),
         })
+    }
+}
+
+/// The stored value from which the API has made a claim of one of its own users.
+fn of_own_claim(kind: &Kind, claim: &Json) -> Option<Value> {
+    let text = |json: &Json| {
+        json.as_str()
+            .map_or_else(|| json.to_string(), str::to_owned)
+    };
+    match claim {
+        Json::Array(items) => Some(Value::List(items.iter().map(text).collect())),
+        _ => Value::from_stored(kind, &text(claim)),
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use orlop_contract::{
     api::{LIMIT_MAX, SORT_MAX},
-    types::{Kind, System},
+    types::System,
 };
 
 use crate::{
@@ -82,24 +82,13 @@ impl Page {
         if sort != self.sort_text() || texts.len() != self.sort.len() {
             return None;
         }
-        // A stored row can have what only another revision allows: a null, or another value of an Enum.
-        let values =
-            self.sort
-                .iter()
-                .zip(texts)
-                .map(|(key, text)| match (text, &key.member.kind) {
-                    (Some(text), Kind::Enum { .. }) => Value::from_text(
-                        &Kind::Text {
-                            max_length: text.len(),
-                        },
-                        &text,
-                    )
-                    .ok(),
-                    (Some(text), kind) => Value::from_text(kind, &text).ok(),
-                    (None, _) => System::by_name(&key.member.name)
-                        .is_none()
-                        .then_some(Value::Null),
-                });
+        // Even a required field can be null, from a revision that did not require it.
+        let values = self.sort.iter().zip(texts).map(|(key, text)| match text {
+            Some(text) => Value::from_stored(&key.member.kind, &text),
+            None => System::by_name(&key.member.name)
+                .is_none()
+                .then_some(Value::Null),
+        });
         values.collect()
     }
 

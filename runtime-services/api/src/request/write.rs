@@ -14,7 +14,6 @@ use crate::{
         Access,
         write::{Check, Target},
     },
-    member,
     predicate::Predicate,
     selection::Selection,
     value::{self, Value},
@@ -156,10 +155,9 @@ impl<'a> Plan<'a> {
                 )
                 .into());
             }
-            key.extend(
-                member::named(declared, &column.name)
-                    .map(|member| Predicate::one_of(member, vec![value.clone()])),
-            );
+            // The answer would show whether a row has the value, as a filter does.
+            let member = access.member(entity, &column.name)?;
+            key.extend(member.map(|member| Predicate::one_of(member, vec![value.clone()])));
         }
         let changes = body::patch(access, entity, &json)?;
         let target = access.update(entity, Uuid::nil(), &changes, Precondition::Exists)?;

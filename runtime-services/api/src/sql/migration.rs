@@ -121,6 +121,10 @@ impl Plan<'_> {
         }
         for (index, definition) in &declared.indexes {
             self.index(table, index, definition, stored);
+            let check = stored.and_then(|stored| {
+                Step::require_distinct((table, declared), (index, definition), stored)
+            });
+            self.steps.checks.extend(check);
         }
     }
 
@@ -144,8 +148,12 @@ impl Plan<'_> {
     fn add_column(&mut self, table: &str, name: &str, declared: &TableColumn) {
         let lacks_values = !declared.nullable && declared.default.is_none();
         if lacks_values && self.needs_values(table, name) {
+            let fix = match declared.references {
+                Some(_) => "make it optional, or set another `table` if it is the parent of a part",
+                None => "give it a default or make it optional",
+            };
             return self.refusals.push(format!(
-                "column `{name}` of table `{table}` is new and required, but existing rows have no value: give it a default or make it optional"
+                "column `{name}` of table `{table}` is new and required, but existing rows have no value: {fix}"
             ));
         }
         let added = TableColumn {

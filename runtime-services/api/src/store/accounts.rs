@@ -331,6 +331,19 @@ impl Store {
     }
 }
 
+/// Ends all ways to log in as these deleted users. An import could give one of the ids to somebody else.
+pub(super) async fn delete_credentials(
+    transaction: &Transaction<'_>,
+    users: &[Uuid],
+) -> Result<(), StoreError> {
+    let delete = "with passwords as (delete from orlop_passwords where user_id = any($1)),
+        sessions as (delete from orlop_sessions where user_id = any($1))
+        delete from orlop_account_tokens where user_id = any($1)";
+    let delete = transaction.prepare_cached(delete).await?;
+    transaction.execute(&delete, &[&users]).await?;
+    Ok(())
+}
+
 fn wait_of(rows: &[Row]) -> Result<Option<Duration>, StoreError> {
     let seconds: Option<i64> = rows.first().ok_or(StoreError::NotFound)?.try_get(0)?;
     Ok(seconds.map(|it| Duration::from_secs(it.unsigned_abs())))

@@ -10,7 +10,7 @@ use orlop_contract::types::{EntityId, EventOn, OnDelete};
 use uuid::Uuid;
 
 use super::{
-    Store, StoreError,
+    Store, StoreError, accounts,
     executor::Executor,
     publish::publish,
     transaction::{Outcome, Progress},
@@ -154,6 +154,9 @@ impl Store {
             )
             .await?;
             self.purge(transaction, *entity, ids).await?;
+            if self.users == Some(*entity) {
+                accounts::delete_credentials(transaction, ids).await?;
+            }
         }
         Ok(())
     }

@@ -20,7 +20,7 @@ use crate::{
     sql::{
         catalogue::{self, Catalogue},
         migration::{self, Migration, Occasion, Step},
-        schema::Schema,
+        schema::{Schema, TableIndex},
         text,
     },
 };
@@ -283,6 +283,16 @@ async fn run(session: &mut ClientWrapper, schema: &str, step: &Step) -> Result<(
                 )]));
             }
         }
+        Step::RequireDistinct {
+            table,
+            index,
+            definition,
+            ..
+        } => {
+            if session.query_typed_one(&statement, &[]).await?.try_get(0)? {
+                return Err(not_unique(table, index, definition));
+            }
+        }
         Step::ValidateReference { .. } => execute(session, step, statement).await?,
         Step::AddIndex {
             index,
@@ -347,10 +357,7 @@ fn judge_failure(
                 ..
             },
             Some(&SqlState::UNIQUE_VIOLATION),
-        ) => refused(format!(
-            "index `{index}` cannot be unique: rows of table `{table}` have the same {}; change them or declare the index as Plain",
-            definition.columns.join(", ")
-        )),
+        ) => Err(not_unique(table, index, definition)),
         (
             Step::AddIndex {
                 table,
@@ -386,6 +393,13 @@ fn judge_failure(
             other => other.into(),
         }),
     }
+}
+
+fn not_unique(table: &str, index: &str, definition: &TableIndex) -> MigrateError {
+    MigrateError::Refused(vec![format!(
+        "index `{index}` cannot be unique: rows of table `{table}` have the same {}; change them or declare the index as Plain",
+        definition.columns.join(", ")
+    )])
 }
 
 /// Adds the result of a step to the record. Reads the record first, because a process of the first

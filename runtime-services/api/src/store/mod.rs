@@ -71,6 +71,8 @@ pub(crate) struct Row {
 #[derive(Debug)]
 pub(crate) struct Store {
     model: Arc<Model>,
+    /// Type of the API's own users.
+    users: Option<EntityId>,
     servers: Arc<Servers>,
     commits: Commits,
     cache: Cache,
@@ -108,7 +110,9 @@ impl Store {
             .entities()
             .map(|(id, _)| representation(config, &model, id))
             .collect();
+        let auth = config.settings.auth.as_ref();
         Self {
+            users: auth.and_then(|auth| auth.users_in(&model)),
             constraints: Constraints::of(&model),
             revision: Arc::clone(&tables.revision),
             representations,

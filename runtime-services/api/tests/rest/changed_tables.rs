@@ -166,3 +166,33 @@ async fn a_revision_starts_again_while_the_next_one_builds_an_index() {
     delay.commit().await.unwrap();
     next.until_ready().await;
 }
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn a_unique_index_on_a_new_default_is_refused_before_the_rows_get_that_default() {
+    let postgres = Postgres::start().await;
+    let text = json!({"name": "text", "type": "Text"});
+    let first = TestServer::ready(&postgres, None, notes(&json!([text]), &json!([]))).await;
+    for text in ["one", "two"] {
+        first
+            .api
+            .post("/api/notes", &json!({"text": text}))
+            .await
+            .expect(201);
+    }
+    let with_slug = |default: &str, fields: Value| {
+        let slug = json!({"name": "slug", "type": "Text", "default": default});
+        notes(
+            &json!([text, slug]),
+            &json!([{"name": "slug", "fields": fields, "kind": "Unique"}]),
+        )
+    };
+    let refused = TestServer::start(&postgres, with_slug("wrong", json!(["slug"]))).await;
+    let error = refused.error().await;
+    assert!(error.contains("have the same slug"), "{error}");
+    TestServer::ready(&postgres, None, with_slug("right", json!(["text", "slug"]))).await;
+    assert_eq!(
+        count(&database(&postgres).await, "note where slug = 'right'").await,
+        2
+    );
+}

@@ -12,6 +12,7 @@
 mod access;
 mod cached;
 mod changed_tables;
+mod changed_users;
 mod client;
 mod connections;
 mod crud;

@@ -243,6 +243,9 @@ impl Auth {
                 let message = format!("`{name}` must be a field of the users, and no usual claim");
                 problems.add("auth.claims", message);
             }
+            if column.is_some_and(|column| matches!(column.kind, Kind::Json { .. })) {
+                problems.add("auth.claims", format!("`{name}` must not be a Json"));
+            }
             column
         });
         for column in claims.collect::<Vec<_>>().into_iter().chain(role) {

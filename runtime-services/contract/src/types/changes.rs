@@ -31,6 +31,17 @@ pub enum Effect {
     Ambiguous(String),
 }
 
+impl Change {
+    /// The path of the setting and the question, if only the user can say what is meant.
+    #[must_use]
+    pub fn into_question(self) -> Option<(String, String)> {
+        match self.effect {
+            Effect::Ambiguous(path) => Some((path, self.description)),
+            _ => None,
+        }
+    }
+}
+
 impl fmt::Display for Change {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.effect {
@@ -71,6 +82,57 @@ pub fn between(old: &[Type], new: &[Type]) -> Vec<Change> {
     comparison.changes
 }
 
+/// Finds a table or a column that `new` takes over from `earlier`, although `active` does not have it.
+///
+/// Its data has stayed, which the user may not expect. That matters if the data was protected in another
+/// way, or if all objects were given another default, for example by a release that was undone.
+#[must_use]
+pub fn reuse(earlier: &[Type], active: &[Type], new: &[Type]) -> Option<Change> {
+    let [earlier, active, after] = [earlier, active, new].map(|types| validate(types).ok());
+    let (earlier, active, after) = (earlier?, active?, after?);
+    let question = |path, name: &str, what: &str| Change {
+        effect: Effect::Ambiguous(path),
+        description: format!(
+            "must be set, because an earlier revision has stored `{name}` with {what}: `{name}` shows that data again, and another name starts without it"
+        ),
+    };
+    after
+        .entities()
+        .zip(new)
+        .find_map(|((_, entity), declared)| {
+            let (former, present) = (
+                with_table(&earlier, &entity.table)?,
+                with_table(&active, &entity.table),
+            );
+            if present.is_none() && declared.table.is_some() {
+                return None;
+            }
+            if present.is_none() && former.rules != entity.rules {
+                return Some(question(
+                    format!("types[{}].table", entity.name),
+                    &entity.table,
+                    "other access rules",
+                ));
+            }
+            entity.columns.iter().find_map(|column| {
+                let name = &column.column;
+                let old = with_column(former, name).filter(|_| {
+                    present
+                        .and_then(|present| with_column(present, name))
+                        .is_none()
+                })?;
+                let what = if old.read_roles != column.read_roles {
+                    "other `readRoles`"
+                } else if old.default != column.default {
+                    "another default"
+                } else {
+                    return None;
+                };
+                Some(question(unset_column(declared, &column.name)?, name, what))
+            })
+        })
+}
+
 struct Comparison<'a> {
     before: &'a Model,
     after: &'a Model,
@@ -109,17 +171,21 @@ impl Comparison<'_> {
                 self.kept_column(table, old, column);
                 continue;
             }
-            let is_similar =
-                |old: &&&Column| content(self.before, old) == content(self.after, column);
-            match removed.iter().find(is_similar).zip(unset_column(declared, &column.name)) {
-                Some((old, path)) => self.add(
+            let similar = removed
+                .iter()
+                .filter(|old| content(self.before, old) == content(self.after, column));
+            let (names, columns): (Vec<_>, Vec<_>) = similar
+                .map(|old| (old.name.as_str(), old.column.as_str()))
+                .unzip();
+            match unset_column(declared, &column.name).filter(|_| !names.is_empty()) {
+                Some(path) => self.add(
                     Effect::Ambiguous(path),
                     format!(
                         "must be set, because `{}` looks like the removed `{}`: `{}` keeps its values, and `{}` starts a new column",
-                        column.name, old.name, old.column, column.column
+                        column.name, names.join("` or `"), columns.join("` or `"), column.column
                     ),
                 ),
-                None => self.new_column(table, column),
+                None => self.new_column(entity, column),
             }
         }
         for Column { column, .. } in removed {
@@ -133,18 +199,23 @@ impl Comparison<'_> {
         self.indexes(former, entity);
     }
 
-    fn new_column(&mut self, table: &str, column: &Column) {
-        let name = &column.column;
+    fn new_column(&mut self, entity: &Entity, column: &Column) {
+        let (table, name) = (&entity.table, &column.column);
         if column.optional || column.default.is_some() {
             return self.add(
                 Effect::Harmless,
                 format!("column `{name}` is added to table `{table}`"),
             );
         }
+        let fix = match column.kind {
+            _ if entity.parent.as_ref() == Some(&column.name) => "set another `table` for the part",
+            Kind::Reference { .. } => "make it optional",
+            _ => "give it a default or make it optional",
+        };
         self.add(
             Effect::MayBeRefused,
             format!(
-                "the API refuses the required column `{name}` of table `{table}`, unless an earlier revision has had it: give it a default or make it optional"
+                "the API refuses the required column `{name}` of table `{table}`, unless an earlier revision has had it: {fix}"
             ),
         );
     }
@@ -274,112 +345,4 @@ fn with_column<'a>(entity: &'a Entity, name: &str) -> Option<&'a Column> {
 }
 
 #[cfg(test)]
-mod tests {
-    use serde_json::{Value, json};
-
-    use super::*;
-
-    fn blog() -> Value {
-        json!([
-            {"name": "Post", "fields": [
-                {"name": "title", "type": "Text"},
-                {"name": "hidden", "type": "Bool", "default": "false"},
-            ], "relations": [{"name": "original", "to": "Post", "optional": true}],
-            "indexes": [{"name": "title", "fields": ["title"], "kind": "Unique"}]},
-            {"name": "Line", "partOf": {"type": "Post", "inverse": "lines"}},
-        ])
-    }
-
-    fn after(edit: impl FnOnce(&mut Value)) -> Vec<String> {
-        let mut new = blog();
-        edit(&mut new);
-        let [old, new] =
-            [blog(), new].map(|types| serde_json::from_value::<Vec<Type>>(types).unwrap());
-        validate(&new).unwrap();
-        between(&old, &new).iter().map(Change::to_string).collect()
-    }
-
-    #[test]
-    fn a_field_that_takes_the_place_of_a_similar_one_must_name_its_column() {
-        let renamed = |column: Value| {
-            after(|types| {
-                types[0]["fields"][1]["name"] = json!("isHidden");
-                types[0]["fields"][1]["column"] = column;
-            })
-        };
-        let hidden = "column `hidden` of table `post` keeps its values, but no field shows them";
-        assert_eq!(
-            renamed(Value::Null),
-            [
-                "types[Post].fields[isHidden].column must be set, because `isHidden` looks like the removed `hidden`: `hidden` keeps its values, and `is_hidden` starts a new column",
-                hidden
-            ]
-        );
-        assert_eq!(renamed(json!("hidden")), [""; 0]);
-        assert_eq!(
-            renamed(json!("is_hidden")),
-            ["column `is_hidden` is added to table `post`", hidden]
-        );
-        let other_type = after(|types| {
-            types[0]["fields"][1] = json!({"name": "stars", "type": "Int", "default": "0"});
-        });
-        assert_eq!(
-            other_type,
-            ["column `stars` is added to table `post`", hidden]
-        );
-        let relation = after(|types| types[0]["relations"][0]["name"] = json!("source"));
-        assert!(
-            relation[0].starts_with("types[Post].relations[source].column must be set"),
-            "{relation:?}"
-        );
-    }
-
-    #[test]
-    fn a_renamed_type_keeps_its_rows_references_and_parts_with_its_table() {
-        let renamed = |table: Value| {
-            after(|types| {
-                types[0]["name"] = json!("Article");
-                types[0]["table"] = table;
-                types[0]["relations"][0]["to"] = json!("Article");
-                types[1]["partOf"]["type"] = json!("Article");
-            })
-        };
-        assert_eq!(
-            renamed(Value::Null)[0],
-            "types[Article].table must be set, because `Article` looks like the removed `Post`: `post` keeps its rows, and `article` starts an empty table"
-        );
-        assert_eq!(renamed(json!("post")), [""; 0]);
-        assert_eq!(renamed(json!("article"))[0], "table `article` is created");
-        assert_eq!(
-            after(|types| types[1] = json!({"name": "Tag"})),
-            [
-                "table `tag` is created",
-                "table `line` keeps its rows, but no type shows them"
-            ]
-        );
-    }
-
-    #[test]
-    fn changes_that_the_api_refuses_are_foreseen() {
-        let changes = after(|types| {
-            types[0]["fields"][1] = json!({"name": "hidden", "type": "Int"});
-            types[0]["relations"][0]["optional"] = json!(false);
-            types[0]["indexes"] = json!([
-                {"name": "title", "fields": ["title", "hidden"], "kind": "Unique"},
-                {"name": "once", "fields": ["original"], "kind": "Unique"},
-            ]);
-            types[1]["fields"] = json!([{"name": "text", "type": "Text"}]);
-        });
-        assert_eq!(
-            changes,
-            [
-                "the API refuses to change column `hidden` of table `post` from boolean to bigint: set another `column`",
-                "the API refuses to require column `original_id` of table `post` if a row has no value",
-                "the API refuses other fields for the unique index `title` of table `post`: give it another name",
-                "the API refuses the unique index `once` if rows of table `post` have the same original_id",
-                "rows of table `post` can have the same title once the old revision has ended",
-                "the API refuses the required column `text` of table `line`, unless an earlier revision has had it: give it a default or make it optional",
-            ]
-        );
-    }
-}
+mod tests;

@@ -72,6 +72,24 @@ impl Model {
         all.filter(move |(_, column)| matches!(column.kind, Kind::Reference { to, .. } if to == id))
     }
 
+    /// The types whose objects the deletion of an object of `id` can delete or change, with `id` itself.
+    #[must_use]
+    pub fn reached_by_deletion(&self, id: EntityId) -> Vec<EntityId> {
+        let (mut deleted, mut cleared) = (vec![id], Vec::new());
+        let mut next = 0;
+        while let Some(&entity) = deleted.get(next) {
+            for (other, column) in self.references_to(entity) {
+                match column.on_delete {
+                    OnDelete::Delete if !deleted.contains(&other) => deleted.push(other),
+                    OnDelete::Clear => cleared.push(other),
+                    OnDelete::Delete | OnDelete::Refuse => {}
+                }
+            }
+            next += 1;
+        }
+        [deleted, cleared].concat()
+    }
+
     /// The entity that refers to `id` by the inverse `name`, and its column with the reference.
     #[must_use]
     pub fn inverse(&self, id: EntityId, name: &str) -> Option<(EntityId, &Column)> {

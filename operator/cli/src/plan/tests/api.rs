@@ -78,6 +78,62 @@ fn the_types_of_an_earlier_revision_return_without_a_question() {
 }
 
 #[test]
+fn a_field_that_is_renamed_together_with_its_api_waits_too() {
+    let held = edited(&blog(), |spec| {
+        let api = &mut spec["apis"][0];
+        (api["name"], api["schema"]) = (json!("backend"), json!("api"));
+        api["types"][0]["fields"][1]["name"] = json!("isHidden");
+    });
+    assert!(!releases(&held), "{held:?}");
+    let question = warnings(&held);
+    assert!(question.contains("`hidden` keeps its values"), "{question}");
+}
+
+#[test]
+fn a_removed_name_that_returns_with_another_default_or_other_rules_waits() {
+    let with_types = |types: Value| {
+        let mut manifest = blog();
+        manifest["spec"]["apis"][0]["types"] = types;
+        manifest
+    };
+    let title = json!({"name": "title", "type": "Text"});
+    let without_field = with_types(json!([{"name": "Post", "fields": [title]}]));
+    let without_type = with_types(json!([{"name": "Tag"}]));
+    let mut other_default = blog();
+    other_default["spec"]["apis"][0]["types"][0]["fields"][1]["default"] = json!("true");
+    let mut public = blog();
+    public["spec"]["apis"][0]["types"][0]["access"] =
+        json!([{"name": "all", "roles": ["anonymous"], "allow": ["Read"]}]);
+    for (removed, mut returned, at, setting, name) in [
+        (
+            without_field,
+            other_default,
+            "/spec/apis/0/types/0/fields/1",
+            "column",
+            "hidden",
+        ),
+        (
+            without_type,
+            public,
+            "/spec/apis/0/types/0",
+            "table",
+            "post",
+        ),
+    ] {
+        let namespace = applied(&running(&blog()), &removed);
+        let held = plan(&namespace, &returned);
+        assert!(!releases(&held), "{held:?}");
+        let question = warnings(&held);
+        assert!(
+            question.contains(&format!("`{name}` shows that data again")),
+            "{question}"
+        );
+        returned.pointer_mut(at).unwrap()[setting] = json!(name);
+        assert!(releases(&plan(&namespace, &returned)));
+    }
+}
+
+#[test]
 fn a_plan_shows_new_columns_hidden_data_and_refused_changes() {
     let document = edited(&blog(), |spec| {
         spec["apis"][0]["types"][0]["fields"] = json!([{"name": "title", "type": "Int"}, {"name": "stars", "type": "Int", "optional": true}]);

@@ -1,11 +1,12 @@
 //! A revision of an API waits if it looks like a rename that would hide stored data.
 //!
 //! For example, `hidden` becomes `isHidden`: all objects would get the default, and drafts would be public. Only the
-//! user knows whether a new column is meant, and says so with `column`, `table` or `schema`.
+//! user knows whether a new column is meant, and says so with `column`, `table` or `schema`. The same holds if a
+//! removed name returns and would show its old data under other rules.
 
 use orlop_contract::{
     api::ApiConfig,
-    types::changes::{self, Effect},
+    types::changes::{self, Change},
 };
 
 use super::{build, validate::ValidatedService};
@@ -21,29 +22,33 @@ pub(super) fn refusal(service: &ValidatedService, observed: &Observed) -> Option
         .filter(|active| *active != service.revision)?;
     let active = stored_config(&build::revision_name(&service.name, &active), observed)?;
     let schema = api.schema(&service.component);
-    let refusal = if schema == active.schema {
-        let mut changes = changes::between(&active.types, &api.types).into_iter();
-        changes.find_map(|change| match change.effect {
-            Effect::Ambiguous(path) => {
-                Some(Invalid::new(format!("spec.api.{path}"), change.description))
-            }
-            _ => None,
-        })?
-    } else {
+    let names = observed
+        .controller_revisions()
+        .filter_map(|stored| stored.metadata.name.as_deref());
+    let configs = names.filter_map(|name| stored_config(name, observed));
+    let earlier: Vec<_> = configs.filter(|config| config.schema == schema).collect();
+    // Types that were released before need no new answer, for example when a commit is reverted.
+    if earlier.iter().any(|config| config.types == api.types) {
+        return None;
+    }
+    if schema != active.schema {
         let message = format!(
             "must be set: `{}` keeps the tables of the API, and `{schema}` starts with other ones",
             active.schema
         );
-        api.schema
+        return api
+            .schema
             .is_none()
-            .then(|| Invalid::new("spec.api.schema", message))?
-    };
-    // Types that were released before need no new answer, for example when a commit is reverted.
-    let names = observed
-        .controller_revisions()
-        .filter_map(|stored| stored.metadata.name.as_deref());
-    let mut earlier = names.filter_map(|name| stored_config(name, observed));
-    (!earlier.any(|config| config.schema == schema && config.types == api.types)).then_some(refusal)
+            .then(|| Invalid::new("spec.api.schema", message));
+    }
+    let reuses = earlier
+        .iter()
+        .filter_map(|config| changes::reuse(&config.types, &active.types, &api.types));
+    let mut all = changes::between(&active.types, &api.types)
+        .into_iter()
+        .chain(reuses);
+    let (path, question) = all.find_map(Change::into_question)?;
+    Some(Invalid::new(format!("spec.api.{path}"), question))
 }
 
 /// The configuration of the revision with this name. `None` if it is no API.

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::sql::schema::{Table, TableColumn, TableIndex, reference_name};
+use crate::sql::{
+    catalogue::Columns,
+    schema::{Table, TableColumn, TableIndex, reference_name},
+};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
@@ -24,6 +27,14 @@ pub(crate) enum Step {
     ValidateReference { table: String, name: String },
     /// Changes nothing. It fails if a row has a null.
     RequireNoNull { table: String, column: String },
+    /// Changes nothing. It fails if two rows will be equal in a unique index once its new columns have their
+    /// defaults. `stored` are its other columns.
+    RequireDistinct {
+        table: String,
+        index: String,
+        definition: TableIndex,
+        stored: Vec<String>,
+    },
 }
 
 impl Step {
@@ -76,6 +87,29 @@ impl Step {
             table,
             &format!("add constraint \"{name}\" {key}{validation}"),
         )
+    }
+
+    /// The check for a unique index with new columns that all have a default. Without it, the index would be
+    /// refused after the columns are added, and the corrected revision would find their values.
+    pub(super) fn require_distinct(
+        (table, declared): (&str, &Table),
+        (index, definition): (&str, &TableIndex),
+        existing: &Columns,
+    ) -> Option<Self> {
+        let columns = definition.columns.iter().cloned();
+        let (stored, new): (Vec<_>, Vec<_>) = columns.partition(|name| existing.contains_key(name));
+        let has_default = |name: &String| {
+            let column = declared.columns.get(name);
+            column.is_some_and(|column| column.default.is_some())
+        };
+        (definition.unique && !new.is_empty() && new.iter().all(has_default)).then(|| {
+            Self::RequireDistinct {
+                table: table.to_owned(),
+                index: index.to_owned(),
+                definition: definition.clone(),
+                stored,
+            }
+        })
     }
 
     /// A step without a statement, to which the record of a column or an index is added.
@@ -131,6 +165,15 @@ impl Step {
             Self::RequireNoNull { table, column } => {
                 format!("select exists (select from \"{table}\" where \"{column}\" is null)")
             }
+            Self::RequireDistinct { table, stored, .. } => {
+                let columns: Vec<_> = stored.iter().map(|name| format!("\"{name}\"")).collect();
+                // A null differs from all values. Without columns, all rows are one group.
+                let rows = match columns.join(", ").as_str() {
+                    "" => String::new(),
+                    columns => format!(" where ({columns}) is not null group by {columns}"),
+                };
+                format!("select exists (select from \"{table}\"{rows} having count(*) > 1)")
+            }
         }
     }
 
@@ -155,7 +198,9 @@ impl Step {
                     },
                 ))
             }
-            Self::ValidateReference { .. } | Self::RequireNoNull { .. } => None,
+            Self::ValidateReference { .. }
+            | Self::RequireNoNull { .. }
+            | Self::RequireDistinct { .. } => None,
         }
     }
 }
