@@ -187,7 +187,9 @@ fn diagnose_pod(
     let main = status.container_statuses.iter().flatten();
     let main = main.filter(|status| !status.ready).filter_map(|status| {
         diagnose_waiting(status)
-            .or_else(|| refused_types(status, now))
+            .or_else(|| {
+                refused_types(status).filter(|_| !has_run_for(status, RECOVERED_AFTER, now))
+            })
             .or_else(|| probe_failure(deployment, pod, status, observed, now))
             .or_else(|| crash_loop(status, now))
     });
@@ -298,12 +300,13 @@ fn last_output(ended: &ContainerStateTerminated) -> String {
 
 /// An API that has ended because its types do not fit the tables. One exit is enough, because each start has the same
 /// result.
-fn refused_types(status: &ContainerStatus, now: Timestamp) -> Option<Cause> {
-    let message = last_termination(status)?.message.as_deref()?;
+pub(crate) fn refused_types(status: &ContainerStatus) -> Option<Cause> {
+    let ended = last_termination(status).filter(|_| !status.ready)?;
+    let message = ended.message.as_deref()?;
     let refusal: api::Refusal = serde_json::from_str(message).ok()?;
     let changes = refusal.refused_changes.iter().map(|change| quoted(change));
     let message = changes.collect::<Vec<_>>().join("; ");
-    (!has_run_for(status, RECOVERED_AFTER, now)).then(|| Cause::new(Reason::TypesRefused, message))
+    Some(Cause::new(Reason::TypesRefused, message))
 }
 
 fn crash_loop(status: &ContainerStatus, now: Timestamp) -> Option<Cause> {

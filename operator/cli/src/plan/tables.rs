@@ -54,9 +54,9 @@ impl Tables {
         self.described(&[Effect::Harmless])
     }
 
-    /// The changes that hide data, or that the API may refuse. The operator itself reports those that look like a rename.
+    /// The changes that hide or show data, or that the API may refuse. The operator itself reports those that look like a rename.
     pub(super) fn warnings(&self) -> Vec<String> {
-        self.described(&[Effect::Hides, Effect::MayBeRefused])
+        self.described(&[Effect::Hides, Effect::Shows, Effect::MayBeRefused])
     }
 
     fn described(&self, effects: &[Effect]) -> Vec<String> {

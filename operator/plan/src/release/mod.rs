@@ -194,8 +194,8 @@ pub(crate) struct Observation {
     pub(crate) checks_after: CheckOutcome,
     /// Free quota of the namespace for pods of the declared revision.
     pub(crate) quota_headroom: QuotaHeadroom,
-    /// Which other workload keeps the pods from mounting a volume, as a clause.
-    pub(crate) volume_in_use: Option<String>,
+    /// Why new pods cannot start, as a clause: another workload has their volume, or an API refuses its types.
+    pub(crate) obstacle: Option<String>,
 }
 
 /// Observed Deployment and pods of one revision. The default value is that of a revision without a

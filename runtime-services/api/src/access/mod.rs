@@ -226,8 +226,14 @@ impl Access<'_> {
             // parents of other users, because it needs no condition on a field with `setFrom`.
             if matches!(action, Action::Create | Action::Import) {
                 let changeable = self.rule(parent.to, Action::Update);
-                let own = self.with_own_claims(parent.to);
-                rule = Predicate::all([rule, Predicate::any(changeable.into_iter().chain([own]))]);
+                // A part that grants rights, such as a member of a team, is not for all who could have
+                // created the parent.
+                let mut parts = self.model.parts(parent.to);
+                let grants_rights = parts.any(|(part, _, inverse)| {
+                    part == entity && self.model.has_rule_through(inverse)
+                });
+                let own = (!grants_rights).then(|| self.with_own_claims(parent.to));
+                rule = Predicate::all([rule, Predicate::any(changeable.into_iter().chain(own))]);
             }
             // A part always has a parent.
             return Some(if rule.is_true() {

@@ -216,7 +216,8 @@ impl Access<'_> {
             Value::Text(text) if is_address => text.trim().to_lowercase(),
             _ => return Ok(value),
         };
-        let is_special = |sign: char| sign.is_ascii_control() || r#" @<>(),;""#.contains(sign);
+        let is_special =
+            |sign: char| sign.is_control() || sign.is_whitespace() || r#"@<>(),;""#.contains(sign);
         let is_part = |part: &str| !part.is_empty() && !part.contains(is_special);
         let is_valid = address
             .split_once('@')

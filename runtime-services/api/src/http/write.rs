@@ -52,6 +52,12 @@ impl Api {
     ) -> Result<Response, Problem> {
         let access = self.access(call);
         access.allowed(entity, Action::Create)?;
+        if call.head.headers.contains_key(header::IF_MATCH) {
+            return Err(Problem::header(
+                "If-Match",
+                "must not be set for an upsert: use PATCH",
+            ));
+        }
         let parameters: Vec<_> = form_urlencoded::parse(call.query().as_bytes()).collect();
         let index = match parameters.as_slice() {
             [(name, index)] if name == "index" => index,

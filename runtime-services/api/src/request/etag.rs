@@ -1,6 +1,6 @@
 //! Entity tags and preconditions (RFC 9110 section 13).
 
-use sha2::{Digest as _, Sha256};
+use ring::digest::{SHA256, digest};
 
 /// Maximum number of tags in one header.
 const TAGS_MAX: usize = 16;
@@ -22,9 +22,9 @@ pub(crate) fn fingerprint(bytes: &[u8]) -> String {
     format!("{:016x}", hash(bytes))
 }
 
-/// First eight bytes of the SHA-256.
+/// First eight bytes of the SHA-256. On processors without instructions for it, `ring` is faster than `sha2`.
 pub(crate) fn hash(bytes: &[u8]) -> u64 {
-    Sha256::digest(bytes)[..8]
+    digest(&SHA256, bytes).as_ref()[..8]
         .iter()
         .fold(0, |hash, byte| hash << 8 | u64::from(*byte))
 }

@@ -19,6 +19,33 @@ pub(crate) fn one(model: &Model, rows: &Rows, selection: &Selection) -> Sql {
     builder.finish(format!("select {alias}.\"version\", {object}::text {rows}"))
 }
 
+/// Like [`one`], but with the [`columns`] from which `store::json` builds the object.
+pub(crate) fn values_of_one(model: &Model, rows: &Rows, selection: &Selection) -> Sql {
+    let mut builder = Builder::new(model);
+    let alias = builder.alias();
+    let columns = columns(&mut builder, selection, &alias);
+    let rows = builder.rows(rows, &alias, None, None);
+    builder.finish(format!("select {columns} {rows}"))
+}
+
+/// The outputs of the row `alias`, then its version.
+pub(super) fn columns(builder: &mut Builder<'_>, selection: &Selection, alias: &str) -> String {
+    let mut columns = outputs(builder, selection, alias);
+    columns.push(format!("{alias}.\"version\""));
+    columns.join(", ")
+}
+
+fn outputs(builder: &mut Builder<'_>, selection: &Selection, alias: &str) -> Vec<String> {
+    let outputs = selection.outputs.iter().map(|output| match output {
+        Output::Member(member) => value(alias, member),
+        Output::Related(related) => {
+            let origin = Some((alias, &related.link));
+            format!("{}::text", builder.read(&related.read, origin))
+        }
+    });
+    outputs.collect()
+}
+
 /// Reads the rows and locks them against changes. Columns: id, JSON.
 pub(crate) fn locked(model: &Model, rows: &Rows, selection: &Selection) -> Sql {
     let mut builder = Builder::new(model);
@@ -38,14 +65,9 @@ pub(crate) fn list(model: &Model, list: &List) -> Sql {
     let alias = builder.alias();
     let page = &list.page;
     let rows = builder.rows(&list.rows, &alias, None, Some(page));
-    let outputs = list.selection.outputs.iter().map(|output| match output {
-        Output::Member(member) => value(&alias, member),
-        Output::Related(it) => {
-            format!("{}::text", builder.read(&it.read, Some((&alias, &it.link))))
-        }
-    });
-    let keys = list.unselected_keys().map(|member| value(&alias, member));
-    let columns = outputs.chain(keys).collect::<Vec<_>>().join(", ");
+    let mut columns = outputs(&mut builder, &list.selection, &alias);
+    columns.extend(list.unselected_keys().map(|member| value(&alias, member)));
+    let columns = columns.join(", ");
     // The subquery applies the limit before PostgreSQL reads included objects.
     builder.finish(format!(
         "select {columns} from (select {alias}.* {rows}) {alias} order by {}",

@@ -55,7 +55,10 @@ fn words(text: &str) -> String {
         format!("left(normalize({text}, nfkd), {SEARCHED_CHARS_MAX})"),
         Some(NEUTRAL),
     );
+    // These letters have no decomposition. `lower` gives a final sigma to the beginning of a word too.
+    let single = format!("translate(lower({decomposed}), 'łøđıς', 'lodiσ')");
+    let plain = format!("replace(replace(replace({single}, 'ß', 'ss'), 'œ', 'oe'), 'æ', 'ae')");
     format!(
-        r"regexp_replace(regexp_replace(lower({decomposed}), E'[\u0300-\u036f]', '', 'g'), '[^[:alnum:]]+', ' ', 'g')"
+        r"regexp_replace(regexp_replace({plain}, E'[\u0300-\u036f]', '', 'g'), '[^[:alnum:]]+', ' ', 'g')"
     )
 }

@@ -6,7 +6,7 @@
 use orlop_contract::types::{EntityId, Kind, Model};
 use uuid::Uuid;
 
-use super::{Builder, Sql};
+use super::{Builder, Sql, select};
 use crate::{
     access::write::{Check, Target},
     member,
@@ -21,17 +21,39 @@ use crate::{
 
 const NEXT_VERSION: &str = r#""version" = "version" + 1, "updated_at" = now()"#;
 
-/// Inserts objects of one type. There must be at least one. `answer` must be flat. `further` are
-/// expressions for more columns, which PostgreSQL evaluates after the change.
+/// Inserts objects of one type. There must be at least one. `answer` must be flat.
 pub(crate) fn insert(
     model: &Model,
     entity: EntityId,
     objects: &[&NewObject],
     answer: Option<&Selection>,
-    further: Option<&str>,
 ) -> Sql {
-    let declared = model.entity(entity);
     let mut builder = Builder::new(model);
+    let insert = insertion(&mut builder, entity, objects);
+    Sql {
+        // The text depends on the number of objects, and few numbers are used again.
+        is_prepared: objects.len() == 1,
+        ..returning(builder, &[(entity, insert)], answer)
+    }
+}
+
+/// Inserts one object of a type without events. It returns the columns of [`select::columns`] instead of the
+/// usual ones, and then the expressions `further`, which PostgreSQL evaluates after the change.
+pub(crate) fn insert_one(
+    model: &Model,
+    object: &NewObject,
+    answer: &Selection,
+    further: &str,
+) -> Sql {
+    let mut builder = Builder::new(model);
+    let insert = insertion(&mut builder, object.entity, &[object]);
+    let table = format!("\"{}\"", model.entity(object.entity).table);
+    let columns = select::columns(&mut builder, answer, &table);
+    builder.finish(format!("{insert} returning {columns}, {further}"))
+}
+
+fn insertion(builder: &mut Builder<'_>, entity: EntityId, objects: &[&NewObject]) -> String {
+    let declared = builder.model.entity(entity);
     let mut columns = vec!["id"];
     // Only a single object has its own times.
     let times = objects.iter().flat_map(|object| &object.times);
@@ -47,17 +69,12 @@ pub(crate) fn insert(
         }
         format!("({})", values.join(", "))
     });
-    let insert = format!(
+    format!(
         "insert into \"{}\" (\"{}\") values {}",
         declared.table,
         columns.join("\", \""),
         rows.collect::<Vec<_>>().join(", ")
-    );
-    Sql {
-        // The text depends on the number of objects, and few numbers are used again.
-        is_prepared: objects.len() == 1,
-        ..returning(builder, &[(entity, insert)], answer, further)
-    }
+    )
 }
 
 /// Updates one object if the precondition is met. Otherwise it changes no row. `answer` must be
@@ -98,7 +115,7 @@ pub(crate) fn update(
         "update \"{}\" set {changes}{NEXT_VERSION} where \"id\" = {id}{versions}",
         declared.table
     );
-    returning(builder, &[(entity, update)], answer, None)
+    returning(builder, &[(entity, update)], answer)
 }
 
 /// Locks one object against changes and new references. Columns: the result of each check, then
@@ -157,7 +174,7 @@ pub(crate) fn clear(model: &Model, entity: EntityId, column: &str, ids: &[Uuid])
     let update = format!(
         "update \"{table}\" set \"{column}\" = null, {NEXT_VERSION} where \"id\" = any({ids})"
     );
-    returning(builder, &[(entity, update)], None, None)
+    returning(builder, &[(entity, update)], None)
 }
 
 /// Deletes objects of several types, and returns them as they were. PostgreSQL checks the foreign keys
@@ -172,16 +189,14 @@ pub(crate) fn delete(model: &Model, objects: &[(EntityId, Vec<Uuid>)]) -> Sql {
         )
     });
     let deletions: Vec<_> = deletions.collect();
-    returning(builder, &deletions, None, None)
+    returning(builder, &deletions, None)
 }
 
 fn returning(
     mut builder: Builder<'_>,
     writes: &[(EntityId, String)],
     answer: Option<&Selection>,
-    further: Option<&str>,
 ) -> Sql {
-    let further = further.map_or_else(String::new, |columns| format!(", {columns}"));
     let (mut named, mut selects) = (Vec::new(), Vec::new());
     for (entity, write) in writes {
         let declared = builder.model.entity(*entity);
@@ -195,7 +210,7 @@ fn returning(
         });
         named.push(format!("{alias} as ({write} returning *)"));
         selects.push(format!(
-            "select {alias}.\"id\", {alias}.\"version\", {answer}::text, {whole}::text, {}{further} from {alias}",
+            "select {alias}.\"id\", {alias}.\"version\", {answer}::text, {whole}::text, {} from {alias}",
             entity.index()
         ));
     }
@@ -230,7 +245,7 @@ mod tests {
         };
         let answer = access.selection(warehouse);
         let texts = [
-            insert(model, warehouse, &[&object, &object], Some(&answer), None).text,
+            insert(model, warehouse, &[&object, &object], Some(&answer)).text,
             update(model, &target, &[(0, Value::Int(8))], Some(&answer)).text,
             delete(model, &[(warehouse, vec![Uuid::nil()])]).text,
         ];

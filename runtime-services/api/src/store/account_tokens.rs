@@ -39,9 +39,11 @@ create table orlop_account_tokens (
 create index on orlop_account_tokens (user_id);
 ";
 
-/// Maximum number of tokens of one purpose for a user in an hour, so that nobody floods a mailbox.
+/// Maximum number of tokens of one purpose for an address in an hour, so that nobody floods a mailbox.
 /// Earlier tokens stay valid, so a stranger who uses up this number locks nobody out.
 const PER_HOUR_MAX: u32 = 5;
+/// The same for all addresses of a user, who may have mistyped the first ones.
+const PER_USER_MAX: u32 = 20;
 
 /// A token for a password gives the whole account away, so it ends sooner.
 fn lifetime(purpose: EventOn) -> Duration {
@@ -71,8 +73,8 @@ pub(super) async fn issue(
     let insert = format!(
         "insert into orlop_account_tokens (hash, user_id, purpose, address, expires_at)
         select $1, $2, $3, $4, now() + make_interval(secs => $5)
-        where (select count(*) from orlop_account_tokens
-            where user_id = $2 and purpose = $3 and created_at > now() - interval '1 hour') < {PER_HOUR_MAX}"
+        where (select count(*) filter (where address = $4) < {PER_HOUR_MAX} and count(*) < {PER_USER_MAX}
+            from orlop_account_tokens where user_id = $2 and purpose = $3 and created_at > now() - interval '1 hour')"
     );
     let (name, secs) = (purpose.as_str(), lifetime(purpose).as_secs_f64());
     let inserted = transaction

@@ -1,4 +1,4 @@
-//! JSON of the rows of a list. It is equal to the text that `sql::json` returns for one object.
+//! JSON of rows from their columns. It is equal to the text that `sql::json` lets PostgreSQL build.
 
 use std::error::Error;
 
@@ -14,7 +14,7 @@ use uuid::Uuid;
 use super::StoreError;
 use crate::{
     member::Member,
-    selection::{Output, Selection},
+    selection::{Form, Output, Selection},
 };
 
 const MICROSECONDS: DateTimePrinter = DateTimePrinter::new().precision(Some(6));
@@ -34,6 +34,16 @@ pub(super) fn array(rows: &[Row], selection: &Selection) -> Result<Vec<u8>, Stor
     Ok(json)
 }
 
+/// Converts a row that begins with the outputs and the version.
+pub(super) fn object(row: &Row, selection: &Selection) -> Result<super::Row, StoreError> {
+    let mut json = Vec::with_capacity(selection.outputs.len() * 48);
+    push_object(&mut json, row, selection)?;
+    Ok(super::Row {
+        version: row.try_get(selection.outputs.len())?,
+        json: json.into(),
+    })
+}
+
 /// Value of the member in a column.
 pub(super) fn value(
     row: &Row,
@@ -46,17 +56,22 @@ pub(super) fn value(
 }
 
 fn push_object(json: &mut Vec<u8>, row: &Row, selection: &Selection) -> Result<(), StoreError> {
-    // There is at least one output: the id.
+    let is_named = selection.form == Form::Named;
+    json.push(if is_named { b'{' } else { b'[' });
     for (at, output) in selection.outputs.iter().enumerate() {
-        json.push(if at == 0 { b'{' } else { b',' });
-        push_plain(json, output.name());
-        json.push(b':');
+        if at > 0 {
+            json.push(b',');
+        }
+        if is_named {
+            push_plain(json, output.name());
+            json.push(b':');
+        }
         match output {
             Output::Member(member) => push_value(json, row, at, member)?,
             Output::Related(_) => push_json(json, row, at)?,
         }
     }
-    json.push(b'}');
+    json.push(if is_named { b'}' } else { b']' });
     Ok(())
 }
 

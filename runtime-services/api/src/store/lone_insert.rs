@@ -13,7 +13,7 @@ use super::{
     Batch, Row, Store, StoreError,
     commit::{Commit, Receipt},
     executor::Executor,
-    write::written,
+    json,
 };
 use crate::{
     request::write::{Creation, Write},
@@ -58,14 +58,7 @@ impl Store {
         client: &ClientWrapper,
         Creation { object, answer, .. }: &Creation,
     ) -> Result<(Row, Result<Commit, StoreError>), StoreError> {
-        let receipt = Receipt::columns();
-        let sql = write::insert(
-            &self.model,
-            object.entity,
-            &[object],
-            Some(answer),
-            Some(&receipt),
-        );
+        let sql = write::insert_one(&self.model, object, answer, &Receipt::columns());
         let mut uncommitted = Uncommitted(Some(client));
         // This macro polls in order, so `BEGIN` is sent first.
         let (begun, inserted) = futures::join!(
@@ -75,7 +68,7 @@ impl Store {
         begun?;
         let rows = inserted.map_err(|error| StoreError::of_write(error, &self.constraints))?;
         let first = rows.first().ok_or(StoreError::NotFound)?;
-        let row = written(first)?.answer.ok_or(StoreError::NotFound)?;
+        let row = json::object(first, answer)?;
         let receipt = Receipt::of_last_columns(first)?;
         uncommitted.0 = None;
         let commit = Commit::of(client.batch_execute("COMMIT").await, Some(receipt));

@@ -20,7 +20,7 @@ use crate::{
     sql::{
         catalogue::{self, Catalogue},
         migration::{self, Migration, Occasion, Step},
-        schema::{Schema, TableIndex},
+        schema::Schema,
         text,
     },
 };
@@ -283,14 +283,11 @@ async fn run(session: &mut ClientWrapper, schema: &str, step: &Step) -> Result<(
                 )]));
             }
         }
-        Step::RequireDistinct {
-            table,
-            index,
-            definition,
-            ..
-        } => {
+        Step::RequireDistinct { table, index, .. } => {
             if session.query_typed_one(&statement, &[]).await?.try_get(0)? {
-                return Err(not_unique(table, index, definition));
+                return Err(MigrateError::Refused(vec![format!(
+                    "index `{index}` cannot be unique: rows of table `{table}` would have the same default; make the new field optional, without a default"
+                )]));
             }
         }
         Step::ValidateReference { .. } => execute(session, step, statement).await?,
@@ -357,7 +354,10 @@ fn judge_failure(
                 ..
             },
             Some(&SqlState::UNIQUE_VIOLATION),
-        ) => Err(not_unique(table, index, definition)),
+        ) => refused(format!(
+            "index `{index}` cannot be unique: rows of table `{table}` have the same {}; change them or declare the index as Plain",
+            definition.columns.join(", ")
+        )),
         (
             Step::AddIndex {
                 table,
@@ -393,13 +393,6 @@ fn judge_failure(
             other => other.into(),
         }),
     }
-}
-
-fn not_unique(table: &str, index: &str, definition: &TableIndex) -> MigrateError {
-    MigrateError::Refused(vec![format!(
-        "index `{index}` cannot be unique: rows of table `{table}` have the same {}; change them or declare the index as Plain",
-        definition.columns.join(", ")
-    )])
 }
 
 /// Adds the result of a step to the record. Reads the record first, because a process of the first

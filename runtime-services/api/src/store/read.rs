@@ -63,10 +63,13 @@ impl Store {
         selection: &Selection,
         deadline: Instant,
     ) -> Result<Option<Row>, StoreError> {
-        let sql = select::one(&self.model, &rows.clone().and(Predicate::id(id)), selection);
+        let sql =
+            select::values_of_one(&self.model, &rows.clone().and(Predicate::id(id)), selection);
         // Keeps the future of a cache hit small.
         let rows = Box::pin(self.servers.read(&sql, deadline)).await?;
-        rows.first().map(versioned).transpose()
+        rows.first()
+            .map(|row| json::object(row, selection))
+            .transpose()
     }
 
     pub(crate) async fn list(&self, list: &List) -> Result<Page, StoreError> {

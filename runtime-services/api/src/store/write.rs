@@ -34,7 +34,7 @@ pub(super) struct Written {
     /// JSON of all members. Empty if the type has no events.
     whole: String,
     /// Set if the statement has selected the answer.
-    pub(super) answer: Option<Row>,
+    answer: Option<Row>,
 }
 
 impl Written {
@@ -202,7 +202,7 @@ impl Store {
             }
             for (entity, objects) in by_entity {
                 let answer = flat(answer).filter(|_| created.is_none());
-                let sql = write::insert(&self.model, entity, &objects, answer, None);
+                let sql = write::insert(&self.model, entity, &objects, answer);
                 let written = self.write(transaction, &sql).await?;
                 let declared = self.model.entity(entity);
                 for on in events {

@@ -189,7 +189,7 @@ async fn a_unique_index_on_a_new_default_is_refused_before_the_rows_get_that_def
     };
     let refused = TestServer::start(&postgres, with_slug("wrong", json!(["slug"]))).await;
     let error = refused.error().await;
-    assert!(error.contains("have the same slug"), "{error}");
+    assert!(error.contains("have the same default"), "{error}");
     TestServer::ready(&postgres, None, with_slug("right", json!(["text", "slug"]))).await;
     assert_eq!(
         count(&database(&postgres).await, "note where slug = 'right'").await,

@@ -16,7 +16,10 @@ async fn start(postgres: &Postgres) -> (TestServer, User) {
         "auth": {"users": "User", "claims": ["zones"], "administratorSecretName": "administrator"},
         "limits": {"transactionWrites": 10},
         "types": [
-            {"name": "Team", "access": [all]},
+            {"name": "Team", "fields": [{"name": "zone", "type": "Int", "default": "0"}], "access": [
+                all,
+                {"name": "zone", "roles": ["authenticated"], "allow": ["Read"], "where": [{"field": "zone", "claim": "zones"}]},
+            ]},
             {
                 "name": "User",
                 "fields": [

@@ -183,3 +183,27 @@ async fn a_member_who_is_being_removed_cannot_join_again() {
     again.await.unwrap().expect(422);
     assert_eq!(count(&watcher, "membership").await, 0);
 }
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn only_those_who_can_change_a_team_add_a_membership_that_is_its_part() {
+    let (postgres, issuer) = (Postgres::start().await, Issuer::start().await);
+    let mut settings = config(json!([
+        {"name": "Team", "access": [
+            {"name": "found", "roles": ["authenticated"], "allow": ["Create"]},
+            members("read", &["Read"], "", &["viewer", "editor"]),
+            members("write", &["Update"], "", &["editor"]),
+        ]},
+        {"name": "Membership", "partOf": {"type": "Team", "inverse": "memberships"},
+         "fields": [{"name": "user", "type": "Text"}, {"name": "role", "type": "Enum", "values": ["viewer", "editor"]}]},
+    ]));
+    settings.auth = serde_json::from_value(issuer.auth()).unwrap();
+    let server = TestServer::ready(&postgres, None, settings).await;
+    let [editor, viewer] = ["editor", "viewer"]
+        .map(|name| User::with(server.api, &issuer.token(&json!({"sub": name}))));
+    let both = ["editor", "viewer"].map(|name| json!({"user": name, "role": name}));
+    let team = editor.create("/teams", &json!({"memberships": both})).await;
+    let promotion = json!({"team": team, "user": "viewer", "role": "editor"});
+    viewer.post("/memberships", &promotion).await.expect(403);
+    editor.post("/memberships", &promotion).await.expect(201);
+}

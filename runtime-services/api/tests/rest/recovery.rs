@@ -283,6 +283,8 @@ async fn an_address_must_be_one_and_the_routes_exist_only_with_their_events() {
         "a@b, c@d",
         "a@b\r\nbcc:c",
         "Me <a@b>",
+        "a\u{85}b@c",
+        "a\u{2028}b@c",
     ] {
         let refused = with_password(server.api, "sign-up", address, PASSWORD)
             .await
@@ -306,4 +308,27 @@ async fn an_address_must_be_one_and_the_routes_exist_only_with_their_events() {
             .await
             .expect(404);
     }
+}
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn a_corrected_address_gets_its_token_and_that_works_once_also_for_a_verified_user() {
+    let (postgres, server) = start().await;
+    let (user, path) = sign_up(server.api, "typo@shop.example").await;
+    for _ in 0..5 {
+        user.post("/auth/send-verification", &json!({}))
+            .await
+            .expect(202);
+    }
+    user.patch(&path, &json!({"email": ADDRESS}))
+        .await
+        .expect(200);
+    let proof = json!({"token": mails(&postgres, "verify", ADDRESS).await[0]});
+    let administrator = User::administrator(server.api).await;
+    administrator
+        .patch(&path, &json!({"emailVerified": true}))
+        .await
+        .expect(200);
+    user.post("/auth/verify", &proof).await.expect(204);
+    user.post("/auth/verify", &proof).await.expect(422);
 }

@@ -39,7 +39,7 @@ async fn a_search_finds_the_beginnings_of_words_in_any_case_by_its_index() {
     let (school, war, long) = ("L'École “bleue”", "Война и мир", "Long");
     for (title, blurb) in [
         (school, json!("<b>Ask</b> me@shop.example")),
-        (war, Value::Null),
+        (war, json!("Straße Łódź Œuvre ΟΔΟΣΤΡΩΜΑ")),
         (long, json!("ﷺ".repeat(80_000))),
     ] {
         user.create("/books", &json!({"title": title, "blurb": blurb}))
@@ -50,7 +50,9 @@ async fn a_search_finds_the_beginnings_of_words_in_any_case_by_its_index() {
         ("BLEU écol", &[school]),
         ("shop ask", &[school]),
         ("ВОЙН", &[war]),
-        ("l", &[school, long]),
+        ("STRASSE lodz oeuvre ΟΔΟΣ", &[war]),
+        ("lon", &[long]),
+        ("l", &[school, war, long]),
         ("cole", &[]),
         ("école мир", &[]),
         ("", &[]),

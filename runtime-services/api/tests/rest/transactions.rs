@@ -206,6 +206,13 @@ async fn simultaneous_upserts_create_one_object_and_keep_what_they_do_not_send()
         json!([last["price"], last["stock"], last["version"]]),
         json!(["2", 9, 9])
     );
+    let (guard, rope) = (
+        [("if-match", "\"1-0\"")],
+        json!({"sku": "rope", "price": "3"}),
+    );
+    user.send("POST", "/products/upsert?index=sku", &guard, &rope)
+        .await
+        .expect(400);
     for query in ["", "?index=price", "?index=sku&index=sku"] {
         user.post(
             &format!("/products/upsert{query}"),

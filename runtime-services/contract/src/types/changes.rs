@@ -25,6 +25,8 @@ pub enum Effect {
     Harmless,
     /// Data stays in the database, but no type shows it.
     Hides,
+    /// Stored data becomes readable for more callers.
+    Shows,
     /// The API refuses the change, always or because of some rows.
     MayBeRefused,
     /// It may be a rename. The user must set the field at this path, such as `types[Article].table`.
@@ -123,6 +125,10 @@ pub fn reuse(earlier: &[Type], active: &[Type], new: &[Type]) -> Option<Change> 
                 })?;
                 let what = if old.read_roles != column.read_roles {
                     "other `readRoles`"
+                } else if (&old.write_roles, &old.set_from)
+                    != (&column.write_roles, &column.set_from)
+                {
+                    "other `writeRoles` or `setFrom`"
                 } else if old.default != column.default {
                     "another default"
                 } else {
@@ -166,26 +172,20 @@ impl Comparison<'_> {
         let removed: Vec<_> = removed
             .filter(|column| with_column(entity, &column.column).is_none())
             .collect();
+        // The name of a protected field can also pass to a new, public one.
+        let opened = former.columns.iter().filter(|old| {
+            with_column(entity, &old.column).is_some_and(|new| has_more_readers(old, new))
+        });
+        let renamed: Vec<_> = removed.iter().copied().chain(opened).collect();
         for column in &entity.columns {
-            if let Some(old) = with_column(former, &column.column) {
-                self.kept_column(table, old, column);
-                continue;
-            }
-            let similar = removed
-                .iter()
-                .filter(|old| content(self.before, old) == content(self.after, column));
-            let (names, columns): (Vec<_>, Vec<_>) = similar
-                .map(|old| (old.name.as_str(), old.column.as_str()))
-                .unzip();
-            match unset_column(declared, &column.name).filter(|_| !names.is_empty()) {
-                Some(path) => self.add(
-                    Effect::Ambiguous(path),
-                    format!(
-                        "must be set, because `{}` looks like the removed `{}`: `{}` keeps its values, and `{}` starts a new column",
-                        column.name, names.join("` or `"), columns.join("` or `"), column.column
-                    ),
-                ),
-                None => self.new_column(entity, column),
+            let question = self.question(former, column, &renamed);
+            match (
+                unset_column(declared, &column.name).zip(question),
+                with_column(former, &column.column),
+            ) {
+                (Some((path, question)), _) => self.add(Effect::Ambiguous(path), question),
+                (None, Some(old)) => self.kept_column(table, old, column),
+                (None, None) => self.new_column(entity, column),
             }
         }
         for Column { column, .. } in removed {
@@ -197,6 +197,33 @@ impl Comparison<'_> {
             );
         }
         self.indexes(former, entity);
+    }
+
+    /// What to ask about a field without `column`. `renamed` are the columns whose fields may have a new name.
+    fn question(&self, former: &Entity, new: &Column, renamed: &[&Column]) -> Option<String> {
+        let (name, column) = (&new.name, &new.column);
+        if with_column(former, column).is_some() {
+            let old = &former
+                .column(name)
+                .filter(|old| old.column != *column)?
+                .column;
+            return Some(format!(
+                "must be set, because `{name}` has had another column: `{old}` keeps its values, and `{column}` has those of another field"
+            ));
+        }
+        let similar = renamed
+            .iter()
+            .filter(|old| content(self.before, old) == content(self.after, new));
+        let (names, columns): (Vec<_>, Vec<_>) = similar
+            .map(|old| (old.name.as_str(), old.column.as_str()))
+            .unzip();
+        (!names.is_empty()).then(|| {
+            format!(
+                "must be set, because `{name}` looks like the former `{}`: `{}` keeps its values, and `{column}` starts a new column",
+                names.join("` or `"),
+                columns.join("` or `")
+            )
+        })
     }
 
     fn new_column(&mut self, entity: &Entity, column: &Column) {
@@ -234,6 +261,12 @@ impl Comparison<'_> {
             self.add(
                 Effect::MayBeRefused,
                 format!("the API refuses to require {column} if a row has no value"),
+            );
+        }
+        if has_more_readers(old, new) {
+            self.add(
+                Effect::Shows,
+                format!("more callers can read the stored values of {column}"),
             );
         }
     }
@@ -294,6 +327,11 @@ impl Comparison<'_> {
             description,
         });
     }
+}
+
+fn has_more_readers(old: &Column, new: &Column) -> bool {
+    let is_new = |role| !old.read_roles.contains(role);
+    !old.read_roles.is_empty() && (new.read_roles.is_empty() || new.read_roles.iter().any(is_new))
 }
 
 /// What a column stores.

@@ -72,6 +72,14 @@ impl Model {
         all.filter(move |(_, column)| matches!(column.kind, Kind::Reference { to, .. } if to == id))
     }
 
+    /// Whether a condition of any rule follows a relation or an inverse with this name.
+    #[must_use]
+    pub fn has_rule_through(&self, name: &str) -> bool {
+        let rules = self.entities().flat_map(|(_, entity)| &entity.rules);
+        let mut conditions = rules.flat_map(|rule| &rule.conditions);
+        conditions.any(|condition| condition.relations.iter().any(|relation| relation == name))
+    }
+
     /// The types whose objects the deletion of an object of `id` can delete or change, with `id` itself.
     #[must_use]
     pub fn reached_by_deletion(&self, id: EntityId) -> Vec<EntityId> {

@@ -5,9 +5,10 @@ use orlop_crds::PruneRecord;
 use super::{build, checks, migration, pod, validate::ValidatedService, verification};
 use crate::{
     Observed,
+    diagnosis::{self, Cause},
     program::revision_template::Template,
     quota::QuotaHeadroom,
-    release::{self, Observation},
+    release::{self, Observation, pods_of},
 };
 
 pub(super) fn observe(
@@ -24,8 +25,15 @@ pub(super) fn observe(
         checks_before: checks::before_switch(service, observed),
         checks_after: checks::after_switch(service, observed),
         quota_headroom: quota_headroom(service, observed),
-        volume_in_use: service.exclusive.in_use(observed).map(|it| it.message),
+        obstacle: obstacle(service, observed).map(|cause| cause.message),
     }
+}
+
+fn obstacle(service: &ValidatedService, observed: &Observed) -> Option<Cause> {
+    let statuses = pods_of(observed, &service.revision).filter_map(|pod| pod.status.as_ref());
+    let mut containers = statuses.flat_map(|status| status.container_statuses.iter().flatten());
+    let refusal = containers.find_map(diagnosis::refused_types);
+    refusal.or_else(|| service.exclusive.in_use(observed))
 }
 
 fn quota_headroom(service: &ValidatedService, observed: &Observed) -> QuotaHeadroom {

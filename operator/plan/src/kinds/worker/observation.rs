@@ -37,6 +37,6 @@ pub(super) fn observe(
         checks_before: CheckOutcome::Passed,
         checks_after: CheckOutcome::Passed,
         quota_headroom,
-        volume_in_use: declared.exclusive.in_use(observed).map(|it| it.message),
+        obstacle: declared.exclusive.in_use(observed).map(|it| it.message),
     }
 }

@@ -63,7 +63,7 @@ impl StateMachine<'_> {
             return self.hold_back(release, HoldReason::Unreachable, cause.clone());
         }
         let shortage = self.shortage.as_ref().map(ToString::to_string);
-        let cause = shortage.or_else(|| self.observation.volume_in_use.clone());
+        let cause = shortage.or_else(|| self.observation.obstacle.clone());
         let message = format!(
             "phase {} took longer than `deadline`{}",
             release.phase.as_str(),

@@ -125,7 +125,7 @@ impl SimulatedCluster {
                 (true, false, true) => Verification::Unreachable,
                 _ => Verification::Answered,
             },
-            volume_in_use: None,
+            obstacle: None,
             selected,
             revisions: self.revisions.clone(),
             migrations: self.migrations.clone(),

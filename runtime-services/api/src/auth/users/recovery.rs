@@ -101,7 +101,7 @@ impl Users {
         let unverified = self.with(VERIFIED_FIELD, "false").predicate().clone();
         let target = Target {
             id: user,
-            rows: rows.and(unverified),
+            rows: rows.clone().and(unverified),
             checks: Vec::new(),
             precondition: Precondition::Exists,
         };
@@ -117,8 +117,10 @@ impl Users {
             }))
             .await
         {
-            // The address is verified already, or has just changed and has a new token.
-            Err(StoreError::NotFound) => return Ok(()),
+            // The address has just changed, and the token for the new one must stay.
+            Err(StoreError::NotFound) if self.find(rows).await?.is_none() => return Ok(()),
+            // The address is verified already.
+            Err(StoreError::NotFound) => {}
             result => result?,
         }
         Ok(self

@@ -32,7 +32,6 @@ pub(crate) enum Step {
     RequireDistinct {
         table: String,
         index: String,
-        definition: TableIndex,
         stored: Vec<String>,
     },
 }
@@ -106,7 +105,6 @@ impl Step {
             Self::RequireDistinct {
                 table: table.to_owned(),
                 index: index.to_owned(),
-                definition: definition.clone(),
                 stored,
             }
         })

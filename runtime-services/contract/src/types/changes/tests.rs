@@ -35,7 +35,7 @@ fn a_field_that_takes_the_place_of_a_similar_one_must_name_its_column() {
     assert_eq!(
         renamed(Value::Null),
         [
-            "types[Post].fields[isHidden].column must be set, because `isHidden` looks like the removed `hidden`: `hidden` keeps its values, and `is_hidden` starts a new column",
+            "types[Post].fields[isHidden].column must be set, because `isHidden` looks like the former `hidden`: `hidden` keeps its values, and `is_hidden` starts a new column",
             hidden
         ]
     );
@@ -104,5 +104,41 @@ fn changes_that_the_api_refuses_are_foreseen() {
             "rows of table `post` can have the same title once the old revision has ended",
             "the API refuses the required column `text` of table `line`, unless an earlier revision has had it: give it a default or make it optional",
         ]
+    );
+}
+
+#[test]
+fn a_name_that_passes_to_another_field_does_not_take_its_values_along_silently() {
+    let changes = |old: Value, new: Value| {
+        let [old, new] = [old, new].map(|fields| {
+            serde_json::from_value::<Vec<Type>>(json!([{"name": "Post", "fields": fields}]))
+                .unwrap()
+        });
+        between(&old, &new)
+            .iter()
+            .map(Change::to_string)
+            .collect::<Vec<_>>()
+    };
+    let field = |name: &str, roles: &[&str], column: Option<&str>| json!({"name": name, "type": "Text", "optional": true, "readRoles": roles, "column": column});
+    assert_eq!(
+        changes(
+            json!([field("memo", &["admin"], None)]),
+            json!([field("secret", &["admin"], None), field("memo", &[], None)])
+        ),
+        [
+            "types[Post].fields[secret].column must be set, because `secret` looks like the former `memo`: `memo` keeps its values, and `secret` starts a new column",
+            "more callers can read the stored values of column `memo` of table `post`",
+        ]
+    );
+    let swapped = json!([
+        field("one", &[], Some("two")),
+        field("two", &[], Some("one"))
+    ]);
+    assert_eq!(
+        changes(
+            swapped,
+            json!([field("one", &[], None), field("two", &[], None)])
+        )[0],
+        "types[Post].fields[one].column must be set, because `one` has had another column: `two` keeps its values, and `one` has those of another field"
     );
 }
