@@ -71,6 +71,7 @@ pub fn pattern_meaning(pattern: &str) -> Option<&'static str> {
         types::TYPE_NAME => "letters and digits, starting with an uppercase letter",
         types::NAME => "letters and digits, starting with a lowercase letter",
         types::COLUMN_NAME => "lowercase letters, digits and underscores, starting with a letter",
+        types::LOCALE => "a language such as de or sv-SE",
         types::ENUM_VALUE => {
             "letters, digits, dots, underscores and dashes, starting with a letter or digit"
         }

@@ -102,8 +102,8 @@ async fn an_api_whose_tables_cannot_be_migrated_names_the_column() -> Result<()>
         let field_type = "/spec/api/types/0/fields/0/type";
         let changed = with(api, field_type, json!("Text"))?;
         namespace.apply(&changed).await?;
-        let facts = ["amount", "new field"];
-        wait_for_reason(namespace, &changed, "CrashLooping", &facts, WAIT_MAX).await?;
+        let facts = ["amount", "set another `column`"];
+        wait_for_reason(namespace, &changed, "TypesRefused", &facts, WAIT_MAX).await?;
         figure_seconds("causes.migration", began.elapsed());
         let explained = [&facts[..], &["nothing: revision", "is still in use"]].concat();
         ensure_explained(namespace, "items", &explained).await

@@ -29,6 +29,7 @@ pub(super) fn matching(pattern: Option<&Regex>, length: usize) -> Option<String>
         "::".to_owned(),
         "sma-Latn-NO.UTF-8".to_owned(),
         "C".to_owned(),
+        "sr-Latn-RS".to_owned(),
         "23:59".to_owned(),
         "0:00".to_owned(),
     ];

@@ -121,9 +121,12 @@ impl Plan<'_> {
         }
         for (index, definition) in &declared.indexes {
             self.index(table, index, definition, stored);
-            let check = stored.and_then(|stored| {
-                Step::require_distinct((table, declared), (index, definition), stored)
-            });
+            // After a restore, the rows can only be corrected once they have the column.
+            let check = stored
+                .filter(|_| self.occasion == Occasion::Start)
+                .and_then(|stored| {
+                    Step::require_distinct((table, declared), (index, definition), stored)
+                });
             self.steps.checks.extend(check);
         }
     }

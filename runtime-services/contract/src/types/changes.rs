@@ -172,12 +172,14 @@ impl Comparison<'_> {
         let removed: Vec<_> = removed
             .filter(|column| with_column(entity, &column.column).is_none())
             .collect();
-        // The name of a protected field can also pass to a new, public one.
-        let opened = former.columns.iter().filter(|old| {
-            with_column(entity, &old.column).is_some_and(|new| has_more_readers(old, new))
-        });
-        let renamed: Vec<_> = removed.iter().copied().chain(opened).collect();
         for column in &entity.columns {
+            // A protected field can also get a new name, while a more public one takes its old name.
+            let opened = former.columns.iter().filter(|old| {
+                let namesake = with_column(entity, &old.column);
+                old.read_roles == column.read_roles
+                    && namesake.is_some_and(|new| has_more_readers(old, new))
+            });
+            let renamed: Vec<_> = removed.iter().copied().chain(opened).collect();
             let question = self.question(former, column, &renamed);
             match (
                 unset_column(declared, &column.name).zip(question),

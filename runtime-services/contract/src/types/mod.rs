@@ -42,7 +42,7 @@ pub const NAME: &str = "^[a-z][A-Za-z0-9]*$";
 /// Pattern for names of schemas, tables and columns in the database.
 pub const COLUMN_NAME: &str = "^[a-z][a-z0-9_]*$";
 /// Pattern for a language, with an optional script or region (BCP 47).
-const LOCALE: &str = "^[a-z]{2,3}(-[A-Za-z]{2,4}){0,2}$";
+pub const LOCALE: &str = "^[a-z]{2,3}(-[A-Za-z]{2,4}){0,2}$";
 /// Pattern for names of components and queues.
 pub(crate) const LABEL: &str = "^[a-z]([-a-z0-9]*[a-z0-9])?$";
 /// Pattern for the values of an `Enum`.

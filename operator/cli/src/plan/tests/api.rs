@@ -98,7 +98,8 @@ fn a_removed_name_that_returns_with_another_default_or_other_rules_waits() {
     };
     let title = json!({"name": "title", "type": "Text"});
     let without_field = with_types(json!([{"name": "Post", "fields": [title]}]));
-    let without_type = with_types(json!([{"name": "Tag"}]));
+    let without_type =
+        with_types(json!([{"name": "Tag", "fields": [{"name": "label", "type": "Text"}]}]));
     let mut other_default = blog();
     other_default["spec"]["apis"][0]["types"][0]["fields"][1]["default"] = json!("true");
     let mut public = blog();
