@@ -106,7 +106,14 @@ async fn an_api_whose_tables_cannot_be_migrated_names_the_column() -> Result<()>
         wait_for_reason(namespace, &changed, "TypesRefused", &facts, WAIT_MAX).await?;
         figure_seconds("causes.migration", began.elapsed());
         let explained = [&facts[..], &["nothing: revision", "is still in use"]].concat();
-        ensure_explained(namespace, "items", &explained).await
+        ensure_explained(namespace, "items", &explained).await?;
+
+        // The cause outlasts the pods of the refused revision.
+        let mut impatient = changed;
+        impatient["spec"]["release"] = json!({"deadline": "30s"});
+        namespace.apply(&impatient).await?;
+        wait_for_reason(namespace, &impatient, "ReleaseHeld", &facts, WAIT_MAX).await?;
+        Ok(())
     })
     .await
 }

@@ -3,7 +3,10 @@
 //! The schema is named after the API. So a renamed API would start with empty tables and without users, and the
 //! application waits until `schema` says whether that is meant.
 
-use orlop_contract::types::changes::{self, Change};
+use orlop_contract::types::{
+    Type,
+    changes::{self, Change},
+};
 use orlop_crds::{Api, AppPlatformSpec};
 
 use super::validate::ValidatedPlatform;
@@ -42,27 +45,44 @@ pub(super) fn unclear_rename(platform: &ValidatedPlatform, observed: &Observed) 
     };
     let mut added = declared.iter().filter(|new| !exists(&new.name));
     added.find_map(|new| {
+        let database = application.object_name(&new.api.database);
         observed.children.iter().find_map(|child| {
-            let old = api_of(child).filter(|old| child.metadata().deletion_timestamp.is_none() && old.database == application.object_name(&new.api.database))?;
-            let old_name = child.metadata().name.as_deref()?.strip_prefix(&application.object_name(""))?;
-            let (kept, schema) = (old.schema(old_name), new.api.schema(&new.name));
-            if kept == schema {
-                let (path, question) = changes::between(&old.types, &new.api.types).into_iter().find_map(Change::into_question)?;
-                return Some(Invalid::in_spec(&format!("apis[{}].{path}", new.name), &question));
-            }
-            let shares_a_table = old.types.iter().any(|former| new.api.types.iter().any(|declared| declared.table() == former.table()));
-            let is_removed = declared.iter().all(|api| api.api.schema(&api.name) != kept);
-            (new.api.schema.is_none() && is_removed && shares_a_table).then(|| {
-                Invalid::in_spec(
-                    &format!("apis[{}].schema", new.name),
-                    &format!(
-                        "must be set, because '{}' looks like the removed '{old_name}': `{kept}` keeps its tables, and `{schema}` starts with empty ones",
-                        new.name
-                    ),
-                )
-            })
+            let metadata = child.metadata();
+            let old = api_of(child).filter(|old| old.database == database)?;
+            let name = metadata.name.as_deref()?;
+            let name = name.strip_prefix(&application.object_name(""))?;
+            let question = question(&platform.spec, (name, old), (&new.name, &new.api));
+            question.filter(|_| metadata.deletion_timestamp.is_none())
         })
     })
+}
+
+/// What is unclear about a new API beside one that runs on the same database. Each comes with its name.
+fn question(
+    spec: &AppPlatformSpec,
+    (old_name, old): (&str, &Api),
+    (name, new): (&str, &Api),
+) -> Option<Invalid> {
+    let (kept, schema) = (old.schema(old_name), new.schema(name));
+    if kept == schema {
+        let mut changes = changes::between(&old.types, &new.types).into_iter();
+        let (path, question) = changes.find_map(Change::into_question)?;
+        return Some(Invalid::in_spec(&format!("apis[{name}].{path}"), &question));
+    }
+    let has_table = |former: &Type| {
+        new.types
+            .iter()
+            .any(|declared| declared.table() == former.table())
+    };
+    let is_removed = spec
+        .apis
+        .iter()
+        .all(|api| api.api.schema(&api.name) != kept);
+    let message = format!(
+        "must be set, because '{name}' looks like the removed '{old_name}': `{kept}` keeps its tables, and `{schema}` starts with empty ones"
+    );
+    (new.schema.is_none() && is_removed && old.types.iter().any(has_table))
+        .then(|| Invalid::in_spec(&format!("apis[{name}].schema"), &message))
 }
 
 fn api_of(object: &Object) -> Option<&Api> {
