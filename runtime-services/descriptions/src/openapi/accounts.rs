@@ -108,7 +108,11 @@ pub(super) fn with_address_if_user(
 
 /// The schema of a body with the fields of a user, in which `email` must be an address.
 fn with_address(mut user: Value) -> Value {
-    const PART: &str = r#"[^\x00-\x20\x7f@<>(),;"]+"#;
+    // No control character and no white space of Unicode. Not all dialects have classes for these.
+    const PART: &str = concat!(
+        r#"[^\x00-\x20\x7f-\xa0@<>(),;""#,
+        "\u{1680}\u{2000}-\u{200a}\u{2028}\u{2029}\u{202f}\u{205f}\u{3000}]+"
+    );
     if let Some(email) = user["properties"].get_mut(EMAIL_FIELD) {
         email["pattern"] = json!(format!(r"^\s*{PART}@{PART}\s*$"));
     }
