@@ -36,6 +36,9 @@ use crate::{delivery, go, images, misuse, soak, up, workspace};
 pub(crate) const AT_ONCE: usize = 8;
 /// For a program whose tests only compute. It may get no processor time until the live tests have ended.
 const COMPUTING_LIMIT: Duration = Duration::from_mins(40);
+/// Start of the names of the tests that measure times. They run last, because the kernel gives even a test with the
+/// lowest priority whole time slices, which made 5 % of the operator's passes take more than 50 ms.
+const MEASURING: &str = "alone::many_applications::";
 
 #[derive(clap::Args)]
 pub(crate) struct Args {
@@ -149,6 +152,7 @@ impl Run<'_> {
                 outcomes.unwrap_or_else(|_| bail!("a thread has panicked"))
             });
         });
+        report.tests(stages, "tests that measure", || self.one_by_one(true));
         report.repeat(stages, &self.pool, Priority::Shared);
         if report.outcomes().is_empty() {
             report.step(stages, "selection", || -> anyhow::Result<()> {
@@ -159,10 +163,12 @@ impl Run<'_> {
 
     /// The tests with data services and the unit tests with timers run beside the stories.
     fn live_tests(&self, with_timers: Vec<Job>, stages: &mut Stages, report: &mut Report) {
-        let live = |needs, at_once| self.pool.run(with_kubeconfig(self.jobs(needs)?), at_once);
         report.groups(stages, "tests side by side", || {
             beside(
-                || live(Needs::Cluster, AT_ONCE),
+                || {
+                    self.pool
+                        .run(with_kubeconfig(self.jobs(Needs::Cluster)?), AT_ONCE)
+                },
                 || {
                     let services = self.service_tests();
                     vec![
@@ -172,7 +178,14 @@ impl Run<'_> {
                 },
             )
         });
-        report.tests(stages, "tests one by one", || live(Needs::WholeCluster, 1));
+        report.tests(stages, "tests one by one", || self.one_by_one(false));
+    }
+
+    /// Runs those tests that need the whole cluster which measure, or all others.
+    fn one_by_one(&self, measures: bool) -> Group {
+        let mut jobs = self.jobs(Needs::WholeCluster)?;
+        jobs.retain(|job| job.name().starts_with(MEASURING) == measures);
+        self.pool.run(with_kubeconfig(jobs), 1)
     }
 
     /// The longest first.
