@@ -56,7 +56,7 @@ impl Tables {
 
     /// The changes that hide or show data, or that the API may refuse. The operator itself reports those that look like a rename.
     pub(super) fn warnings(&self) -> Vec<String> {
-        self.described(&[Effect::Hides, Effect::Shows, Effect::MayBeRefused])
+        self.described(&[Effect::Hides, Effect::Exposes, Effect::MayBeRefused])
     }
 
     fn described(&self, effects: &[Effect]) -> Vec<String> {

@@ -228,10 +228,7 @@ impl Access<'_> {
                 let changeable = self.rule(parent.to, Action::Update);
                 // A part that grants rights, such as a member of a team, is not for all who could have
                 // created the parent.
-                let mut parts = self.model.parts(parent.to);
-                let grants_rights = parts.any(|(part, _, inverse)| {
-                    part == entity && self.model.has_rule_through(inverse)
-                });
+                let grants_rights = self.model.grants_rights(entity);
                 let own = (!grants_rights).then(|| self.with_own_claims(parent.to));
                 rule = Predicate::all([rule, Predicate::any(changeable.into_iter().chain(own))]);
             }

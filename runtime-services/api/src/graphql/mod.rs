@@ -23,6 +23,7 @@ use apollo_compiler::{
     validation::Valid,
 };
 use axum::http::{HeaderValue, StatusCode};
+use bytes::Bytes;
 use orlop_contract::{api::graphql::Names, types::EntityId};
 use prometheus_client::registry::Registry;
 use serde_json::{Value as Json, json};
@@ -64,6 +65,15 @@ pub(crate) struct Graphql {
 enum Query {
     One,
     Many,
+}
+
+/// What has become of one mutation.
+enum Mutated {
+    /// The JSON of its result.
+    Done(Bytes),
+    Failed(Problem),
+    /// Another mutation of its transaction has failed.
+    RolledBack,
 }
 
 /// Parameters of a request (GraphQL over HTTP, section 5.1).
@@ -300,18 +310,21 @@ impl Graphql {
         } else {
             planned.into_iter().map(|write| vec![write]).collect()
         };
-        // A problem belongs to one write. The others of its transaction have none.
         let mut results = Vec::new();
         for writes in batches {
             let (first, count) = (results.len(), writes.len());
             match run.writes.run(Batch::of(writes)).await {
                 Ok(outcomes) => {
-                    results.extend(outcomes.into_iter().map(|outcome| Ok(outcome.json)));
+                    results.extend(
+                        outcomes
+                            .into_iter()
+                            .map(|outcome| Mutated::Done(outcome.json)),
+                    );
                 }
                 Err((problem, _)) if count == 0 => return Err(problem.into()),
                 Err((problem, at)) => {
-                    results.extend((0..count).map(|_| Err(None)));
-                    results[first + at.unwrap_or(0)] = Err(Some(problem));
+                    results.extend((0..count).map(|_| Mutated::RolledBack));
+                    results[first + at.unwrap_or(0)] = Mutated::Failed(problem);
                 }
             }
         }
@@ -320,13 +333,13 @@ impl Graphql {
             let is_write = !matches!(shape, Shape::TypeName(_));
             match is_write.then(|| results.next()).flatten() {
                 None => writer.member(key, shape, &[])?,
-                Some(Ok(json)) => writer.member(
+                Some(Mutated::Done(json)) => writer.member(
                     key,
                     shape,
                     &[str::from_utf8(&json).map_err(Problem::internal)?],
                 )?,
-                Some(Err(None)) => writer.raw(key, "null"),
-                Some(Err(Some(problem))) => {
+                Some(Mutated::RolledBack) => writer.raw(key, "null"),
+                Some(Mutated::Failed(problem)) => {
                     problem.log();
                     writer.failed(key, &problem.or_sign_in(run.access.lacks_token()));
                 }

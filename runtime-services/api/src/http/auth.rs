@@ -90,12 +90,12 @@ impl Api {
                 response
             }
             Account::ForgotPassword => {
-                users.forget_password(&form.only("email")?).await?;
+                users.forget_password(&form.into_text("email")?).await?;
                 StatusCode::ACCEPTED.into_response()
             }
             Account::ResetPassword => {
                 let (password, as_cookie) = (form.text("password")?, form.flag("cookie")?);
-                let tokens = users.recover(&form.only("token")?, &password).await?;
+                let tokens = users.recover(&form.into_text("token")?, &password).await?;
                 self.tokens(StatusCode::OK, &tokens, as_cookie)?
             }
             Account::SendVerification => {
@@ -105,7 +105,7 @@ impl Api {
             }
             Account::Verify => {
                 users
-                    .verify_address(&call.caller, &form.only("token")?)
+                    .verify_address(&call.caller, &form.into_text("token")?)
                     .await?;
                 StatusCode::NO_CONTENT.into_response()
             }
@@ -212,8 +212,8 @@ impl Form {
         }
     }
 
-    /// Takes a text, which must be the last member.
-    fn only(mut self, name: &str) -> Result<String, Rejection> {
+    /// The text with this name, which must be the only member that is left.
+    fn into_text(mut self, name: &str) -> Result<String, Rejection> {
         let text = self.text(name)?;
         self.finish().map(|()| text)
     }

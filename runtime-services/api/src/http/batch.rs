@@ -50,7 +50,7 @@ enum Item {
 
 impl Api {
     pub(super) async fn transaction(&self, call: &Call, body: Body) -> Result<Response, Problem> {
-        let (json, request) = self.read_once("transaction", call, body).await?;
+        let (json, request) = self.read_idempotent("transaction", call, body).await?;
         let access = self.access(call);
         let mut plan = Plan::new(access);
         for (at, item) in items(json, "writes", self.transaction_writes_max)?

@@ -30,7 +30,7 @@ impl Api {
         let access = self.access(call);
         access.allowed(entity, Action::Create)?;
         let collection = self.routes.collection(entity);
-        let (json, request) = self.read_once(collection, call, body).await?;
+        let (json, request) = self.read_idempotent(collection, call, body).await?;
         let mut plan = Plan::new(access);
         plan.create(entity, Action::Create, json, |object| {
             include::of_new(access, object)
@@ -123,7 +123,7 @@ impl Api {
     }
 
     /// Reads the JSON of a request to `route` that can have an `Idempotency-Key`.
-    pub(super) async fn read_once(
+    pub(super) async fn read_idempotent(
         &self,
         route: &str,
         call: &Call,

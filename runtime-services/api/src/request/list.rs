@@ -114,7 +114,12 @@ pub(crate) fn grouped(
                 continue;
             }
         };
-        for name in value.split(',').take(IN_MAX) {
+        if value.split(',').count() > IN_MAX {
+            let allowed = format!("at most {IN_MAX} fields are allowed");
+            parser.faults.push(Fault::parameter(&*parameter, allowed));
+            continue;
+        }
+        for name in value.split(',') {
             if let Some(member) = parser.member(&parameter, name)? {
                 parser.keep(&parameter, add(&mut grouping, member));
             }

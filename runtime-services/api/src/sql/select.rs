@@ -10,8 +10,9 @@ use crate::{
     selection::{Output, Read, Selection},
 };
 
-/// Reads the only one of the rows. Columns: version, JSON.
-pub(crate) fn one(model: &Model, rows: &Rows, selection: &Selection) -> Sql {
+/// A statement that is never run. Its text has the members in order, with their formats, and its hash is a part of
+/// each `ETag`. So it must stay as it is, or the tags that clients have stored would no longer match.
+pub(crate) fn representation(model: &Model, rows: &Rows, selection: &Selection) -> Sql {
     let mut builder = Builder::new(model);
     let alias = builder.alias();
     let object = builder.object(selection, &alias);
@@ -19,8 +20,8 @@ pub(crate) fn one(model: &Model, rows: &Rows, selection: &Selection) -> Sql {
     builder.finish(format!("select {alias}.\"version\", {object}::text {rows}"))
 }
 
-/// Like [`one`], but with the [`columns`] from which `store::json` builds the object.
-pub(crate) fn values_of_one(model: &Model, rows: &Rows, selection: &Selection) -> Sql {
+/// Reads the only one of the rows, as the [`columns`] from which `store::json` builds the object.
+pub(crate) fn one(model: &Model, rows: &Rows, selection: &Selection) -> Sql {
     let mut builder = Builder::new(model);
     let alias = builder.alias();
     let columns = columns(&mut builder, selection, &alias);

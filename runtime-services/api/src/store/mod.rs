@@ -183,9 +183,8 @@ fn representation(config: &Config, model: &Model, id: EntityId) -> Representatio
     });
     let members = member::those(model.entity(id), |column| column.read_roles.is_empty());
     let selection = Selection::named(members);
-    // The text contains the members in order, with their formats.
     let rows = Rows::unchecked(id, Predicate::id(Uuid::nil()));
-    let text = select::one(model, &rows, &selection).text;
+    let text = select::representation(model, &rows, &selection).text;
     Representation {
         members: selection.outputs.len(),
         fingerprint: etag::fingerprint(text.as_bytes()),

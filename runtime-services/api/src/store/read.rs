@@ -1,6 +1,5 @@
 //! Reads of one object, of a page of a list, and of several things at once.
 
-use bytes::Bytes;
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -63,8 +62,7 @@ impl Store {
         selection: &Selection,
         deadline: Instant,
     ) -> Result<Option<Row>, StoreError> {
-        let sql =
-            select::values_of_one(&self.model, &rows.clone().and(Predicate::id(id)), selection);
+        let sql = select::one(&self.model, &rows.clone().and(Predicate::id(id)), selection);
         // Keeps the future of a cache hit small.
         let rows = Box::pin(self.servers.read(&sql, deadline)).await?;
         rows.first()
@@ -120,13 +118,4 @@ fn cursor(list: &List, row: &tokio_postgres::Row) -> Result<String, StoreError> 
         json::value(row, at, &key.member)
     });
     Ok(list.page.cursor(&values.collect::<Result<Vec<_>, _>>()?))
-}
-
-/// Converts a row with the columns version and JSON.
-pub(super) fn versioned(row: &tokio_postgres::Row) -> Result<Row, StoreError> {
-    let json: String = row.try_get(1)?;
-    Ok(Row {
-        version: row.try_get(0)?,
-        json: Bytes::from(json),
-    })
 }

@@ -12,8 +12,8 @@ use uuid::Uuid;
 use super::{
     Row, Store, StoreError, accounts,
     executor::Executor,
+    json,
     publish::publish,
-    read::versioned,
     transaction::{Outcome, Progress},
 };
 use crate::{
@@ -236,7 +236,7 @@ impl Store {
         let rows = Rows::unchecked(entity, Predicate::id(written.id));
         let sql = select::one(&self.model, &rows, answer);
         let rows = Executor::Transaction(transaction).rows(&sql).await?;
-        versioned(rows.first().ok_or(StoreError::NotFound)?)
+        json::object(rows.first().ok_or(StoreError::NotFound)?, answer)
     }
 
     pub(super) async fn write(

@@ -130,6 +130,7 @@ async fn values_and_filters_that_do_not_fit_their_kind_are_refused() {
         "?day.isNull=1",
         "/groups?by=tags",
         "/groups?sum=day",
+        &format!("/groups?by={}tags", "day,".repeat(100)),
     ] {
         user.get(&format!("/events{query}")).await.expect(400);
     }

@@ -26,7 +26,7 @@ pub enum Effect {
     /// Data stays in the database, but no type shows it.
     Hides,
     /// Stored data becomes readable for more callers.
-    Shows,
+    Exposes,
     /// The API refuses the change, always or because of some rows.
     MayBeRefused,
     /// It may be a rename. The user must set the field at this path, such as `types[Article].table`.
@@ -84,59 +84,66 @@ pub fn between(old: &[Type], new: &[Type]) -> Vec<Change> {
     comparison.changes
 }
 
-/// Finds a table or a column that `new` takes over from `earlier`, although `active` does not have it.
+/// Finds a table or a column that `new` takes over from one of the `earlier` versions, although `active` does
+/// not have it.
 ///
 /// Its data has stayed, which the user may not expect. That matters if the data was protected in another
 /// way, or if all objects were given another default, for example by a release that was undone.
 #[must_use]
-pub fn reuse(earlier: &[Type], active: &[Type], new: &[Type]) -> Option<Change> {
-    let [earlier, active, after] = [earlier, active, new].map(|types| validate(types).ok());
-    let (earlier, active, after) = (earlier?, active?, after?);
+pub fn reuse<'a>(
+    earlier: impl IntoIterator<Item = &'a [Type]>,
+    active: &[Type],
+    new: &[Type],
+) -> Option<Change> {
+    let (active, after) = (validate(active).ok()?, validate(new).ok()?);
+    let mut earlier = earlier.into_iter().filter_map(|types| validate(types).ok());
+    earlier.find_map(|earlier| {
+        let mut entities = after.entities().zip(new);
+        entities.find_map(|((_, entity), declared)| {
+            let former = with_table(&earlier, &entity.table)?;
+            reuse_in_table(former, with_table(&active, &entity.table), entity, declared)
+        })
+    })
+}
+
+/// `former`, `present` and `new` are three versions of one table.
+fn reuse_in_table(
+    former: &Entity,
+    present: Option<&Entity>,
+    new: &Entity,
+    declared: &Type,
+) -> Option<Change> {
     let question = |path, name: &str, what: &str| Change {
         effect: Effect::Ambiguous(path),
         description: format!(
             "must be set, because an earlier revision has stored `{name}` with {what}: `{name}` shows that data again, and another name starts without it"
         ),
     };
-    after
-        .entities()
-        .zip(new)
-        .find_map(|((_, entity), declared)| {
-            let (former, present) = (
-                with_table(&earlier, &entity.table)?,
-                with_table(&active, &entity.table),
-            );
-            if present.is_none() && declared.table.is_some() {
-                return None;
-            }
-            if present.is_none() && former.rules != entity.rules {
-                return Some(question(
-                    format!("types[{}].table", entity.name),
-                    &entity.table,
-                    "other access rules",
-                ));
-            }
-            entity.columns.iter().find_map(|column| {
-                let name = &column.column;
-                let old = with_column(former, name).filter(|_| {
-                    present
-                        .and_then(|present| with_column(present, name))
-                        .is_none()
-                })?;
-                let what = if old.read_roles != column.read_roles {
-                    "other `readRoles`"
-                } else if (&old.write_roles, &old.set_from)
-                    != (&column.write_roles, &column.set_from)
-                {
-                    "other `writeRoles` or `setFrom`"
-                } else if old.default != column.default {
-                    "another default"
-                } else {
-                    return None;
-                };
-                Some(question(unset_column(declared, &column.name)?, name, what))
-            })
-        })
+    if present.is_none() && declared.table.is_some() {
+        return None;
+    }
+    if present.is_none() && former.rules != new.rules {
+        let path = format!("types[{}].table", new.name);
+        return Some(question(path, &new.table, "other access rules"));
+    }
+    let is_absent =
+        |column: &&Column| present.is_none_or(|table| with_column(table, &column.column).is_none());
+    new.columns.iter().filter(is_absent).find_map(|column| {
+        let what = other_setting(with_column(former, &column.column)?, column)?;
+        let path = unset_column(declared, &column.name)?;
+        Some(question(path, &column.column, what))
+    })
+}
+
+/// The setting by which the stored values of a column could surprise the user.
+fn other_setting(old: &Column, new: &Column) -> Option<&'static str> {
+    if old.read_roles != new.read_roles {
+        Some("other `readRoles`")
+    } else if (&old.write_roles, &old.set_from) != (&new.write_roles, &new.set_from) {
+        Some("other `writeRoles` or `setFrom`")
+    } else {
+        (old.default != new.default).then_some("another default")
+    }
 }
 
 struct Comparison<'a> {
@@ -267,7 +274,7 @@ impl Comparison<'_> {
         }
         if has_more_readers(old, new) {
             self.add(
-                Effect::Shows,
+                Effect::Exposes,
                 format!("more callers can read the stored values of {column}"),
             );
         }

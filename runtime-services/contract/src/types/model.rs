@@ -72,12 +72,13 @@ impl Model {
         all.filter(move |(_, column)| matches!(column.kind, Kind::Reference { to, .. } if to == id))
     }
 
-    /// Whether a condition of any rule follows a relation or an inverse with this name.
+    /// Whether objects of this type can give rights on the objects that they refer to, as a membership
+    /// does on its team.
     #[must_use]
-    pub fn has_rule_through(&self, name: &str) -> bool {
+    pub fn grants_rights(&self, id: EntityId) -> bool {
         let rules = self.entities().flat_map(|(_, entity)| &entity.rules);
         let mut conditions = rules.flat_map(|rule| &rule.conditions);
-        conditions.any(|condition| condition.relations.iter().any(|relation| relation == name))
+        conditions.any(|condition| condition.memberships.contains(&self.entity(id).table))
     }
 
     /// The types whose objects the deletion of an object of `id` can delete or change, with `id` itself.
@@ -241,6 +242,8 @@ pub struct Rule {
 pub struct ModelCondition {
     /// Relations and inverses that lead from the object to the one with the field.
     pub relations: Vec<String>,
+    /// The tables to which the inverses among them lead.
+    pub memberships: Vec<String>,
     pub field: String,
     pub operand: Operand,
 }

@@ -41,13 +41,12 @@ pub(super) fn refusal(service: &ValidatedService, observed: &Observed) -> Option
             .is_none()
             .then(|| Invalid::new("spec.api.schema", message));
     }
-    let reuses = earlier
-        .iter()
-        .filter_map(|config| changes::reuse(&config.types, &active.types, &api.types));
-    let mut all = changes::between(&active.types, &api.types)
-        .into_iter()
-        .chain(reuses);
-    let (path, question) = all.find_map(Change::into_question)?;
+    let reuse = || {
+        let earlier = earlier.iter().map(|config| config.types.as_slice());
+        changes::reuse(earlier, &active.types, &api.types)?.into_question()
+    };
+    let mut changes = changes::between(&active.types, &api.types).into_iter();
+    let (path, question) = changes.find_map(Change::into_question).or_else(reuse)?;
     Some(Invalid::new(format!("spec.api.{path}"), question))
 }
 

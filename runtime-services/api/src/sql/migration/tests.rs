@@ -197,6 +197,22 @@ fn only_a_column_that_was_never_required_must_have_values() {
 }
 
 #[test]
+fn a_restore_gets_a_column_back_although_its_default_breaks_a_unique_index() {
+    let declared = product(
+        &json!([{"name": "code", "type": "Text", "default": "none"}]),
+        &json!([{"name": "code", "fields": ["code"], "kind": "Unique"}]),
+    );
+    let restored = product(&json!([]), &json!([]));
+    for (occasion, checks_rows) in [(Occasion::Start, true), (Occasion::Repair, false)] {
+        let migration = plan(&complete(&restored), &restored, &declared, occasion).unwrap();
+        let statements = sql(&migration.needed);
+        let has = |words: &str| statements.iter().any(|statement| statement.contains(words));
+        assert!(has("add column \"code\""), "{statements:?}");
+        assert_eq!(has("select "), checks_rows, "{statements:?}");
+    }
+}
+
+#[test]
 fn a_lost_record_is_written_again_without_a_change_of_the_rows() {
     let declared = Schema::of(&fixture::model());
     let adoption = steps(&complete(&declared), &Schema::default(), &declared);

@@ -71,3 +71,28 @@ async fn a_part_is_added_only_by_a_caller_who_could_have_created_its_parent_or_c
     anonymous.post("/steps", &unsigned).await.expect(201);
     stranger.post("/steps", &unsigned).await.expect(403);
 }
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn a_part_is_no_membership_because_a_rule_of_another_type_follows_the_same_name() {
+    let (postgres, issuer) = (Postgres::start().await, Issuer::start().await);
+    let mut types = recipes();
+    let of_guide = json!([{"field": "steps.guide", "claim": "sub"}]);
+    types.as_array_mut().unwrap().extend([
+        json!({"name": "Tour", "access": [
+            {"name": "guides", "roles": ["authenticated"], "allow": ["Read"], "where": of_guide},
+        ]}),
+        json!({
+            "name": "Stage", "partOf": {"type": "Tour", "inverse": "steps"},
+            "fields": [{"name": "guide", "type": "Text"}],
+        }),
+    ]);
+    let settings = protected(&json!({"auth": issuer.auth(), "types": types}));
+    let server = TestServer::ready(&postgres, None, settings).await;
+    let author = User::with(server.api, &issuer.token(&json!({"sub": "author"})));
+    let recipe = author.create("/recipes", &json!({})).await;
+    author
+        .post("/steps", &json!({"recipe": recipe}))
+        .await
+        .expect(201);
+}

@@ -70,7 +70,7 @@ fn condition(declared: &Condition, id: EntityId, model: &Model) -> Result<ModelC
     } = declared;
     let mut relations: Vec<String> = field.split('.').map(str::to_owned).collect();
     let field = relations.pop().unwrap_or_default();
-    let mut reached = id;
+    let (mut reached, mut memberships) = (id, Vec::new());
     for name in &relations {
         let entity = model.entity(reached);
         reached = match (
@@ -78,7 +78,10 @@ fn condition(declared: &Condition, id: EntityId, model: &Model) -> Result<ModelC
             model.inverse(reached, name),
         ) {
             (Some(Kind::Reference { to, .. }), _) => *to,
-            (_, Some((other, _))) => other,
+            (_, Some((other, _))) => {
+                memberships.push(model.entity(other).table.clone());
+                other
+            }
             _ => {
                 return Err(format!(
                     "`{}` has no relation or inverse `{name}`",
@@ -110,6 +113,7 @@ fn condition(declared: &Condition, id: EntityId, model: &Model) -> Result<ModelC
     };
     Ok(ModelCondition {
         relations,
+        memberships,
         field,
         operand,
     })
