@@ -6,3 +6,12 @@ import { useOnline } from '../lib/useOnline';
 export function Link(props: ComponentPropsWithoutRef<'a'> & { href: string }) {
   return useOnline() ? <NextLink prefetch={false} {...props} /> : <a {...props} />;
 }
+
+/** The way on from a page that has nothing to show. */
+export function CatalogueLink() {
+  return (
+    <Link href="/" className="underline">
+      Go to the catalogue
+    </Link>
+  );
+}

@@ -2,6 +2,7 @@ import { type FormEvent, useState } from 'react';
 import { useAppDispatch } from '../store';
 import { signIn } from '../store/session';
 import { Link } from './Link';
+import { PasswordField } from './PasswordField';
 import { Problem } from './Problem';
 
 export function SignInForm() {
@@ -21,17 +22,7 @@ export function SignInForm() {
         Email
         <input name="email" type="email" autoComplete="email" required className="field" />
       </label>
-      <label>
-        Password
-        <input
-          name="password"
-          type="password"
-          autoComplete={isNew ? 'new-password' : 'current-password'}
-          minLength={8}
-          required
-          className="field"
-        />
-      </label>
+      <PasswordField label="Password" isNew={isNew} />
       <Problem error={error} />
       <button type="submit" className="button">
         {isNew ? 'Create an account' : 'Sign in'}

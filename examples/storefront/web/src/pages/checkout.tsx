@@ -1,7 +1,7 @@
 import { useRouter } from 'next/router';
 import { type FormEvent, useState } from 'react';
 import { Items } from '../components/Items';
-import { Link } from '../components/Link';
+import { CatalogueLink } from '../components/Link';
 import { Page } from '../components/Page';
 import { Problem } from '../components/Problem';
 import { SignedIn } from '../components/SignedIn';
@@ -30,9 +30,7 @@ export default function Checkout() {
         <h1>Checkout</h1>
         <p>
           Your cart is empty.{' '}
-          <Link href="/" className="underline">
-            Go to the catalogue
-          </Link>
+          <CatalogueLink />
         </p>
       </Page>
     );

@@ -2,6 +2,7 @@ import { useRouter } from 'next/router';
 import { type FormEvent, useState } from 'react';
 import { Link } from '../components/Link';
 import { Page } from '../components/Page';
+import { PasswordField } from '../components/PasswordField';
 import { Problem } from '../components/Problem';
 import { HttpError } from '../lib/http';
 import { useAppDispatch } from '../store';
@@ -29,18 +30,7 @@ export default function NewPassword() {
     <Page title="New password">
       <h1>Choose a new password</h1>
       <form method="post" onSubmit={submit} className="card grid w-full max-w-md gap-4">
-        <label>
-          New password
-          <input
-            name="password"
-            type="password"
-            autoComplete="new-password"
-            minLength={8}
-            maxLength={256}
-            required
-            className="field"
-          />
-        </label>
+        <PasswordField label="New password" isNew />
         <Problem error={error} />
         <button type="submit" className="button">
           Save

@@ -1,4 +1,4 @@
-import { Link } from '../components/Link';
+import { CatalogueLink } from '../components/Link';
 import { Page } from '../components/Page';
 import { SignedIn } from '../components/SignedIn';
 
@@ -10,9 +10,7 @@ export default function SignIn() {
         {() => (
           <p>
             You are signed in.{' '}
-            <Link href="/" className="underline">
-              Go to the catalogue
-            </Link>
+            <CatalogueLink />
           </p>
         )}
       </SignedIn>
