@@ -116,6 +116,23 @@ impl History {
             .unwrap_or_default()
     }
 
+    /// Each ancestor of which this history has a part, with the position at which that part begins.
+    pub(crate) fn starts_of_ancestors(&self) -> impl Iterator<Item = (u32, Position)> {
+        let ends = self.ancestors.iter().map(|(_, end)| *end);
+        let starts = [Position::default()].into_iter().chain(ends);
+        let parts = self.ancestors.iter().zip(starts);
+        parts.filter_map(|(&(timeline, end), start)| (start < end).then_some((timeline, start)))
+    }
+
+    /// Whether this file has changes that an earlier primary of this database has written, and may not have
+    /// archived. The log before a restore does not count. It may be that of a copy of the database, whose
+    /// timelines have the same numbers as others in this database's store.
+    pub(crate) fn has_inherited(&self, file: Segment) -> bool {
+        let restored = self.restores.iter().map(|mark| mark.timeline).max();
+        (restored.unwrap_or(1)..self.timeline).contains(&file.timeline)
+            && self.segment(file.number) == file
+    }
+
     /// The state of a database that has followed this history up to `end`.
     pub(crate) fn version(&self, system_id: u64, end: Position, is_standby: bool) -> DataVersion {
         let ancestors = self.ancestors.iter();
@@ -211,6 +228,15 @@ mod tests {
         assert!(!passes(1, "0/3000160") && !passes(3, "0/1"));
         assert_eq!(history.restores[0].to_string(), mark);
         assert!(history.restores[0].is_of("shop/db") && !history.restores[0].is_of("shop/d"));
+    }
+
+    #[test]
+    fn a_primary_inherits_only_the_log_since_the_last_restore() {
+        let text = "1\t0/2000000\ta\n2\t0/4000000\tb\n# orlop restore shop/db/noon 3 2026-12-28T12:00:00Z\n\
+                    3\t0/6000000\tc\n";
+        let history = History::parse(4, text);
+        let inherited = (1..8).filter(|number| history.has_inherited(history.segment(*number)));
+        assert_eq!(inherited.collect::<Vec<_>>(), [4, 5]);
     }
 
     #[test]

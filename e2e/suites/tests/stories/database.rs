@@ -33,6 +33,11 @@ async fn a_database_grows_gets_deleted_objects_again_and_keeps_its_rows() -> Res
             })
             .await?;
         }
+        // PostgreSQL refuses `allow_connections false` for the database of the session.
+        let close = "alter database app connection limit 0; revoke connect on database app from public, app";
+        connect(&tier).await?.batch_execute(close).await?;
+        ensure!(connect(&tier).await.is_err(), "the database is open");
+        eventually(WAIT_MAX, "it is open again", async || connect(&tier).await).await?;
         grows_without_a_restart(&tier).await?;
         tier.recreates_deleted_objects(OBJECTS).await?;
         has_all_rows(&tier, &password).await

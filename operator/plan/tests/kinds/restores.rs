@@ -136,6 +136,18 @@ fn the_restored_node_starts_alone_and_without_the_state_of_patroni() {
 }
 
 #[test]
+fn data_from_another_store_gets_a_timeline_after_those_in_the_own_store() {
+    let mut nodes = Nodes::settled(&json!({"postgres": {}, "backup": {}}));
+    nodes.answer(|_, store| store.last_timeline = 5);
+    nodes.add_restore(&json!("Accepted"));
+    nodes.settle();
+    let mut children = nodes.simulation.observed.children.iter();
+    let job = children.find(|child| matches!(child, Object::Job(_)));
+    let job = job.unwrap().to_value().unwrap().to_string();
+    assert!(job.contains(r#"lastTimeline\":5"#), "{job}");
+}
+
+#[test]
 fn a_removed_standby_catches_up_before_its_old_data_comes_back() {
     let mut nodes = Nodes::undoing();
     assert_eq!(nodes.simulation.ready().0, Reason::Degraded);

@@ -95,6 +95,8 @@ pub struct StoreStatus {
     pub space: Space,
     /// Address of the server's pod. A PostgreSQL that is deleted sends its last log there.
     pub address: Option<std::net::IpAddr>,
+    /// For PostgreSQL: the highest timeline in the store. Data from another store must get a higher one.
+    pub last_timeline: u32,
     /// For a volume: the user to which its files belong, if the server runs as another one.
     pub user: Option<u32>,
     /// For a volume: the Restores whose replaced files are still there.

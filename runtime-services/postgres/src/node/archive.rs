@@ -158,8 +158,7 @@ async fn complete(node: &Node) -> Result<()> {
     }
     let names = files::list(&log)?;
     let segments = names.iter().rev().filter_map(|name| Segment::parse(name));
-    let inherited =
-        segments.filter(|it| it.timeline < history.timeline && history.segment(it.number) == *it);
+    let inherited = segments.filter(|segment| history.has_inherited(*segment));
     let names = inherited.map(|segment| segment.to_string());
     for name in [history::file_name(history.timeline)]
         .into_iter()

@@ -7,6 +7,7 @@ pub(crate) mod last_log;
 mod monitor;
 mod patroni;
 mod pooler;
+mod repair;
 mod settings;
 mod setup;
 

@@ -8,10 +8,11 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::{Client, types::Type};
 
 use super::{
-    Node, archive, patroni,
+    Node, archive,
+    repair::Repair,
     setup::{self, Passwords},
 };
-use crate::{copies, history::History, sql};
+use crate::{copies, history::History, sql, wal::Position};
 
 /// Pause between two readings. It is shorter while clients wait for a start or a promotion.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -21,13 +22,10 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time without changes from a running primary after which a standby answers no more reads. A
 /// failover interrupts the changes for a few seconds.
 const DETACHED_MAX: Duration = Duration::from_secs(15);
-/// Time after which such a standby gets a new copy of the data, if it has applied nothing either. The
-/// primary has removed the log that it needs then.
-const STUCK_MAX: Duration = Duration::from_secs(30);
 /// A standby that has started answers reads once it has at most this much of the log to apply.
 const CAUGHT_UP_BYTES: i64 = 16 << 20;
-/// Time that a client gets to create its database again after it has dropped it, as `rails db:reset` does. The
-/// agent then creates what is missing.
+/// Time that a client gets to create its database again after it has dropped it, as `rails db:reset` does, or to
+/// open it again after it has closed it. The agent then does that itself.
 const RESET_MAX: Duration = Duration::from_secs(20);
 
 const QUERY: &str = "select
@@ -42,7 +40,8 @@ const QUERY: &str = "select
         from pg_stat_replication where replay_lsn is not null)::text end,
     (select min(backup_streamed * 10 / nullif(backup_total, 0)) * 10 from pg_stat_progress_basebackup),
     (select rolpassword from pg_authid where rolname = $1),
-    (select oid from pg_database where datname = $2)";
+    (select pg_database.oid from pg_database, pg_roles where datname = $2 and rolname = $1
+        and datallowconn and datconnlimit <> 0 and has_database_privilege(pg_roles.oid, pg_database.oid, 'connect'))";
 
 /// One answer of PostgreSQL.
 #[derive(Default)]
@@ -51,13 +50,13 @@ struct Reading {
     system_id: Option<u64>,
     timeline: Option<u32>,
     /// Position up to which a standby has applied the log.
-    applied: Option<String>,
+    applied: Option<Position>,
     is_caught_up: bool,
     lag_bytes: BTreeMap<String, u64>,
     copy_percent: Option<u8>,
     /// The salted hash of the clients' password.
     password_hash: Option<String>,
-    /// Identifier of the clients' database, if it exists.
+    /// Identifier of the clients' database, if it exists and admits them.
     database: Option<u32>,
 }
 
@@ -66,7 +65,7 @@ struct Monitor {
     client: Option<Client>,
     /// `None` until this process has set up the database.
     set_up: Option<setup::Stored>,
-    /// Since when the clients' database is not the one that was set up.
+    /// Since when the clients' database is closed, or is not the one that was set up.
     replaced: Option<Instant>,
     /// The timeline for which the volume records this node as the primary.
     recorded: Option<u32>,
@@ -74,8 +73,7 @@ struct Monitor {
     is_current: bool,
     /// Since when the standby gets no changes although a primary runs.
     detached: Option<Instant>,
-    /// Its position, and since when it has been there in that time.
-    stuck: Option<(Option<String>, Instant)>,
+    repair: Repair,
 }
 
 pub(super) async fn run(node: &Node) -> Result<Infallible> {
@@ -95,14 +93,22 @@ pub(super) async fn run(node: &Node) -> Result<Infallible> {
             Role::Primary => monitor.set_up(node, &reading).await,
             _ => monitor.follow(node, &reading).await,
         };
-        let is_down = reading.role == Role::Down;
+        let (role, applied) = (reading.role, reading.applied);
         publish(node, reading)?;
         if is_ready {
             node.health.set_ready();
         } else {
             node.health.set_unready();
         }
-        sleep(if is_down {
+        if let Some(cluster) = &node.config.patroni
+            && let Err(error) = monitor
+                .repair
+                .check(&node.volume, cluster, role, applied)
+                .await
+        {
+            tracing::warn!(error = format!("{error:#}"), "failed to check the data");
+        }
+        sleep(if role == Role::Down {
             INTERVAL_WHILE_DOWN
         } else {
             INTERVAL
@@ -132,7 +138,10 @@ impl Monitor {
             },
             system_id: Some(row.try_get::<_, i64>(1)?.cast_unsigned()),
             timeline: timeline.map(|it| u32::from_str_radix(it, 16)).transpose()?,
-            applied: row.try_get(3)?,
+            applied: row
+                .try_get::<_, Option<&str>>(3)?
+                .map(str::parse)
+                .transpose()?,
             is_caught_up: behind.is_some_and(|bytes| bytes <= CAUGHT_UP_BYTES),
             lag_bytes: serde_json::from_str(lags.unwrap_or("{}"))?,
             copy_percent: row
@@ -159,7 +168,7 @@ impl Monitor {
 
     /// Returns whether the primary is ready for clients.
     async fn set_up(&mut self, node: &Node, reading: &Reading) -> bool {
-        (self.detached, self.stuck) = (None, None);
+        self.detached = None;
         let is_replaced = self
             .set_up
             .as_ref()
@@ -190,36 +199,21 @@ impl Monitor {
         self.set_up.is_some() || self.is_current
     }
 
-    /// Returns whether the standby may answer reads. Repairs one that cannot follow the primary.
+    /// Returns whether the standby may answer reads.
     async fn follow(&mut self, node: &Node, reading: &Reading) -> bool {
         let is_down = reading.role == Role::Down;
         self.is_current = !is_down && (self.is_current || reading.is_caught_up);
-        // PostgreSQL also refuses connections while it replays its log, which can take long. But a copy that
-        // was interrupted lacks the control file, and a removal that was interrupted can leave that file
-        // without the rest. Patroni would wait for an administrator in both cases.
-        let has_control = node.volume.data().join("global/pg_control").exists();
-        let is_broken = is_down && !(has_control && node.volume.has_data());
         let cluster = node.config.patroni.as_ref();
-        let cluster = cluster.filter(|_| is_broken || reading.role == Role::Detached);
-        let has_primary = match cluster {
+        let is_left_behind = match cluster.filter(|_| reading.role == Role::Detached) {
             Some(cluster) => copies::primary_answers(cluster).await,
             None => false,
         };
-        if !has_primary {
-            (self.detached, self.stuck) = (None, None);
-            return self.is_current;
-        }
-        if self.detached.get_or_insert_with(Instant::now).elapsed() > DETACHED_MAX {
+        self.detached = is_left_behind.then(|| self.detached.unwrap_or_else(Instant::now));
+        if self
+            .detached
+            .is_some_and(|since| since.elapsed() > DETACHED_MAX)
+        {
             self.is_current = false;
-        }
-        match &self.stuck {
-            Some((at, since)) if *at == reading.applied => {
-                if since.elapsed() > STUCK_MAX {
-                    self.stuck = None;
-                    patroni::copy_again().await;
-                }
-            }
-            _ => self.stuck = Some((reading.applied.clone(), Instant::now())),
         }
         self.is_current
     }

@@ -131,12 +131,14 @@ pub(super) async fn copy_log(log: ChildStderr) {
 }
 
 /// Asks Patroni to replace the data by a copy of the primary's. It refuses on the primary, without
-/// one, and while it makes a copy.
-pub(super) async fn copy_again() {
-    match ask("/reinitialize", Some(json!({}))).await {
+/// one, and while it makes a copy or starts PostgreSQL. Returns whether it has agreed.
+pub(super) async fn copy_again() -> bool {
+    let answer = ask("/reinitialize", Some(json!({}))).await;
+    match &answer {
         Ok(_) => tracing::warn!("the standby cannot follow the primary, and is copied again"),
-        Err(error) => tracing::info!(error = format!("{error:#}"), "Patroni makes no new copy"),
+        Err(error) => tracing::debug!(error = format!("{error:#}"), "Patroni makes no new copy"),
     }
+    answer.is_ok()
 }
 
 /// With a body, the request is a command.

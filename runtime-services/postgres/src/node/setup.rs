@@ -122,13 +122,14 @@ pub(super) async fn run(node: &Node, client: &Client, passwords: Passwords) -> R
 }
 
 /// Creates the clients' database with the declared locale, and returns its identifier. An existing one keeps its
-/// own locale.
+/// own locale, and is opened if its owner has closed it: nobody could connect to take that back.
 async fn database(node: &Node, client: &Client) -> Result<u32> {
     let declared = node.config.locale.as_ref();
     let find = format!(
         "select datctype, case when datlocprovider = 'i' then datlocale end, (
             select split_part(setting, '=', 2) from pg_db_role_setting, unnest(setconfig) as setting
-            where setdatabase = pg_database.oid and setrole = 0 and starts_with(setting, '{TEXT_SEARCH}=')), oid
+            where setdatabase = pg_database.oid and setrole = 0 and starts_with(setting, '{TEXT_SEARCH}=')), oid,
+            not datallowconn, datconnlimit = 0, not has_database_privilege('{USER}', oid, 'connect')
         from pg_database where datname = '{DATABASE}'"
     );
     let found = if let Some(existing) = client.query_typed(&find, &[]).await?.pop() {
@@ -138,6 +139,19 @@ async fn database(node: &Node, client: &Client) -> Result<u32> {
         client.batch_execute(&locale.create_database()).await?;
         client.query_typed_one(&find, &[]).await?
     };
+    for (column, statement) in [
+        (
+            4,
+            format!("alter database {DATABASE} allow_connections true"),
+        ),
+        (5, format!("alter database {DATABASE} connection limit -1")),
+        (6, format!("grant connect on database {DATABASE} to {USER}")),
+    ] {
+        if found.try_get(column)? {
+            client.batch_execute(&statement).await?;
+            tracing::warn!(statement, "opened the database, which a client had closed");
+        }
+    }
     let locale = Locale::of_database(found.try_get(0)?, found.try_get(1)?);
     if let Some(declared) = declared.filter(|declared| **declared != locale) {
         node.reject("locale", format!(

@@ -175,8 +175,23 @@ impl Catalog {
         &'a self,
         line: &'a History,
     ) -> impl DoubleEndedIterator<Item = &'a Backup> {
-        let backups = self.backups.iter();
-        backups.filter(|backup| line.passes(backup.timeline, backup.end))
+        let foreign = self.last_foreign_timeline(line);
+        self.backups.iter().filter(move |backup| {
+            Some(backup.timeline) > foreign && line.passes(backup.timeline, backup.end)
+        })
+    }
+
+    /// The newest ancestor of this history whose number another timeline has in the store.
+    ///
+    /// A database and its copy both continue with timeline 2. If the copy is restored into the database, its
+    /// history names a timeline 2 that begins elsewhere than the stored one. No replay can cross it.
+    fn last_foreign_timeline(&self, line: &History) -> Option<u32> {
+        let is_foreign = |(timeline, start): &(u32, Position)| {
+            let stored = self.histories.get(timeline);
+            stored.is_some_and(|history| history.start() != *start)
+        };
+        let foreign = line.starts_of_ancestors().filter(is_foreign);
+        foreign.map(|(timeline, _)| timeline).max()
     }
 }
 
@@ -265,6 +280,16 @@ mod tests {
         assert_eq!(found[3..], [("undone", false); 2]);
         assert_eq!(catalogs.last_timeline(), 4);
         assert!(catalogs.backups().map(|it| it.timeline).eq([1, 3, 4]));
+    }
+
+    #[test]
+    fn no_backup_leads_across_a_timeline_of_a_copy_that_has_the_number_of_a_stored_one() {
+        let catalog = catalog();
+        for (start_of_second, backups) in [("0/3000000", 2), ("0/2800000", 0)] {
+            let text = format!("1\t{start_of_second}\tfirst\n2\t0/9000000\tsecond\n");
+            let line = History::parse(5, &text);
+            assert_eq!(catalog.backups_on(&line).count(), backups);
+        }
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! Faults of a database heal, or its status names their cause and their fix.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, Result, ensure};
 use orlop_contract::postgres::DATA_DIR;
 use orlop_crds::restore::RestorePhase;
@@ -10,7 +12,7 @@ use orlop_suites::{
         bucket::{Bucket, KEY, PASSPHRASE},
         small::{FILL, manifest, start},
     },
-    eventually, in_namespace,
+    eventually, in_namespace, observe_for,
     process::{self, Paused},
     readiness, ready_object, wait_for_reason,
 };
@@ -103,6 +105,42 @@ async fn a_standby_that_has_ended_during_the_removal_of_its_data_gets_a_new_copy
             .verify(&database.access("read-uri").await?)
             .await
             .map(drop)
+    })
+    .await
+}
+
+/// `pg_rewind` leaves such a label, and the primary may have reused the log that it names.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes minutes: cargo xtask soak database"]
+async fn a_standby_that_waits_for_a_lost_part_of_the_log_at_its_start_gets_a_new_copy() -> Result<()>
+{
+    const LABEL: &str = "START WAL LOCATION: 0/1000028 (file 000000010000000000000001)\n\
+        CHECKPOINT LOCATION: 0/1000028\nBACKUP METHOD: pg_rewind\nBACKUP FROM: standby\n";
+    in_namespace("rewound", async |namespace| {
+        let (database, ledger) = start(namespace, &manifest("database", 1, None)?).await?;
+        database.has_quorum(1).await?;
+        let standby = database
+            .pods("standby")
+            .await?
+            .pop()
+            .context("no standby")?;
+        std::fs::write(
+            process::path(&standby, DATA_DIR)?.join("backup_label"),
+            LABEL,
+        )?;
+        process::kill(&standby)?;
+        namespace.replace_killed(&standby).await?;
+
+        let access = database.access("read-uri").await?;
+        observe_for(Duration::from_secs(150), "a standby that cannot start").await;
+        let client = database.connect("uri").await?;
+        let slots = "select from pg_replication_slots where active";
+        ensure!(
+            client.query(slots, &[]).await?.is_empty(),
+            "the standby has started"
+        );
+        database.has_quorum(1).await?;
+        ledger.verify(&access).await.map(drop)
     })
     .await
 }

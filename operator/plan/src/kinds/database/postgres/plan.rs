@@ -116,7 +116,7 @@ fn writes(view: &View<'_>, builder: &Builder<'_>, runner: &Runner, turn: Option<
     objects.extend(builder.before_nodes(runner.start));
     objects.extend(builder.stateful_sets(runner).into_iter().map(Object::from));
     objects.extend(builder.for_clients(runner.start));
-    objects.extend(restoring::objects(pass, &runner.image));
+    objects.extend(restoring::objects(view, &runner.image));
     let mut keep = Vec::from_iter(restoring::kept_job(pass));
     if let Some(backups) = backups {
         let primary = pass.host(&pass.tier.name);

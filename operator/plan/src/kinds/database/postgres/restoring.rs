@@ -122,7 +122,8 @@ pub(super) fn removed_claims(
 }
 
 /// The Job and its claim, when it is time to create them. Neither is changed afterwards.
-pub(super) fn objects(pass: Pass<'_>, image: &str) -> Vec<Object> {
+pub(super) fn objects(view: &View<'_>, image: &str) -> Vec<Object> {
+    let pass = view.pass;
     let (tier, postgres, names) = (pass.tier, pass.postgres, pass.names());
     let (Some(record), Some(claim)) = (&postgres.recorded.restore, claim(pass)) else {
         return Vec::new();
@@ -130,7 +131,7 @@ pub(super) fn objects(pass: Pass<'_>, image: &str) -> Vec<Object> {
     let name = names.restore(&record.uid);
     let is_due = pass.with_pods().next().is_none() && pass.observed.job(&name).is_none();
     let restore = find(record, pass.observed).filter(|_| is_due);
-    let Some((origin, keys)) = restore.and_then(|restore| origin(pass, restore)) else {
+    let Some((origin, keys)) = restore.and_then(|restore| origin(view, restore)) else {
         return Vec::new();
     };
     let config = RestoreConfig {
@@ -160,11 +161,16 @@ pub(super) fn objects(pass: Pass<'_>, image: &str) -> Vec<Object> {
 }
 
 /// Where the Job gets the data, and the Secret that admits it there.
-fn origin(pass: Pass<'_>, restore: &Restore) -> Option<(Origin, String)> {
+fn origin(view: &View<'_>, restore: &Restore) -> Option<(Origin, String)> {
+    let pass = view.pass;
     if let Some(name) = old_data_of(restore) {
         return Some((Origin::OldData(name.clone()), pass.names().keys()));
     }
-    let route = restore.status.as_ref()?.route.clone()?;
+    let mut route = restore.status.as_ref()?.route.clone()?;
+    // The restored data will write to the database's own store, which need not be the one that it comes from.
+    let own = view.reading.and_then(|reading| reading.store.as_ref());
+    let last = &mut route.recovery.last_timeline;
+    *last = own.map_or(0, |store| store.last_timeline).max(*last);
     let origin = Origin::Store(pass.host(&route.server), route.recovery);
     Some((origin, route.secret_name))
 }
