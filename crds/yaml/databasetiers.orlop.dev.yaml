@@ -990,6 +990,13 @@ spec:
                       maximum: 255.0
                       minimum: 0.0
                       type: integer
+                    outdated:
+                      description: >-
+                        Those of the claims whose members had been removed before, so that their part
+                        of the data is outdated.
+                      items:
+                        type: string
+                      type: array
                     restore:
                       description: Name of the Restore.
                       type: string

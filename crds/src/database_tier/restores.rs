@@ -80,6 +80,9 @@ pub struct OldData {
     /// Claims of the members of a MongoDB that have the data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub volumes: Vec<String>,
+    /// Those of the claims whose members had been removed before, so that their part of the data is outdated.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub outdated: Vec<String>,
     /// UID of the Restore, which names the directory on these volumes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uid: Option<String>,

@@ -326,6 +326,77 @@ fn old_data_does_not_come_back_if_empty_volumes_have_replaced_those_of_one_shard
 }
 
 #[test]
+fn the_volume_of_a_removed_member_is_neither_needed_nor_enough_for_an_undo() {
+    for (deleted, comes_back) in [("data-hold-mongo1-0", true), ("data-hold-0", false)] {
+        let mut model = Restores::of(Shards::plain());
+        let mut left = model.all.simulation.claims[0].clone();
+        left["metadata"]["name"] = json!("data-hold-mongo1-0");
+        model.all.simulation.claims.push(left);
+        model.add("back", None, &json!({}));
+        model.settle();
+        assert_eq!(model.status().old_data[0].outdated, ["data-hold-mongo1-0"]);
+
+        let simulation = &mut model.all.simulation;
+        if comes_back {
+            simulation
+                .claims
+                .retain(|claim| claim["metadata"]["name"] != deleted);
+        } else {
+            let later = simulation.now + jiff::SignedDuration::from_secs(5);
+            simulation.claims[0]["metadata"]["creationTimestamp"] = json!(later);
+            // The removed member is declared again, so its volume would start.
+            simulation.tier.spec.mongodb = serde_json::from_value(json!({"members": 3})).unwrap();
+        }
+        model.add("undo", None, &json!({"from": {"oldData": "back"}}));
+        for _ in 0..20 {
+            model.pass();
+            if model.status().restore.unwrap().failure.is_some() {
+                break;
+            }
+        }
+        let failure = model.status().restore.unwrap().failure;
+        assert_eq!(failure.is_none(), comes_back, "{failure:?}");
+        assert!(failure.is_none_or(|text| text.contains(deleted)));
+        assert_eq!(model.old_data.contains_key("undo"), comes_back);
+    }
+}
+
+#[test]
+fn a_database_that_was_deleted_during_a_restore_never_serves_half_of_the_backup() {
+    for keeps_restore in [true, false] {
+        let mut model = Restores::of(Shards::plain());
+        model.outcome = None;
+        model.add("back", None, &json!({}));
+        assert_eq!(model.settle(), "set aside, initiate rs0, load");
+
+        let simulation = &mut model.all.simulation;
+        simulation.tier.status = None;
+        simulation.observed.pods.clear();
+        simulation
+            .observed
+            .children
+            .retain(|child| child.kind() == Kind::Secret);
+        simulation.observed.restores.retain(|_| keeps_restore);
+        // The next Job loads the backup from its start.
+        model
+            .all
+            .sets
+            .values_mut()
+            .for_each(|set| set.restores.clear());
+        model.outcome = Some("Complete");
+        let log = model.settle();
+        assert_eq!(
+            (log.contains("load"), log.contains("return")),
+            (keeps_restore, !keeps_restore),
+            "{log}"
+        );
+        model.serves(keeps_restore);
+        let keys = model.all.simulation.child(Kind::Secret, "hold-mongo-keys");
+        assert!(!keys.unwrap().to_string().contains("unfinished-restore"));
+    }
+}
+
+#[test]
 fn a_restore_from_which_the_data_comes_stops_nothing() {
     let mut model = Restores::of(Shards::plain());
     model

@@ -18,7 +18,7 @@ use crate::{
     names,
     program::job,
     protocols::mongodb::Part,
-    tier::{Volumes, was_empty_after},
+    tier::{Volumes, restarts, was_empty_after},
 };
 
 /// Tasks for some volumes, each with the name of its claim.
@@ -47,30 +47,39 @@ fn claims_by_set(mongodb: &ValidatedMongoDb, shards: Option<u8>) -> Vec<Vec<Stri
         .collect()
 }
 
-/// A claim without which the old data cannot come back: it is gone, or its replica set has no member left whose
-/// volume has that data.
+/// A claim without which the old data cannot come back.
+///
+/// Each replica set needs one member that starts with its part, and the others copy it. The volume of a member that
+/// was removed before the data was set aside does not count, because it lacks all later changes.
 pub(super) fn lost_claim(
     data: &OldData,
     mongodb: &ValidatedMongoDb,
     observed: &Observed,
 ) -> Option<String> {
-    let gone = data
-        .volumes
-        .iter()
-        .find(|claim| !is_usable(claim, observed));
+    let is_current =
+        |claim: &&String| data.volumes.contains(claim) && !data.outdated.contains(claim);
+    let has_data =
+        |claim: &String| is_usable(claim, observed) && !is_replaced(claim, data, observed);
     // The old data has at most as many shards as volumes. A surplus shard has none of them, and is skipped.
     let shards = u8::try_from(data.volumes.len()).unwrap_or(u8::MAX);
-    let emptied = claims_by_set(mongodb, Some(shards))
-        .into_iter()
-        .find_map(|mut claims| {
-            claims.truncate(mongodb.nodes.wanted.into());
-            claims.retain(|claim| data.volumes.contains(claim));
-            let are_replaced = claims
-                .iter()
-                .all(|claim| is_replaced(claim, data, observed));
-            claims.pop().filter(|_| are_replaced)
-        });
-    gone.cloned().or(emptied)
+    let sets = claims_by_set(mongodb, Some(shards));
+    sets.iter().find_map(|claims| {
+        let starting = claims.iter().take(mongodb.nodes.wanted.into());
+        let is_lost = !starting.filter(is_current).any(has_data);
+        claims.iter().find(is_current).filter(|_| is_lost).cloned()
+    })
+}
+
+/// Whether a StatefulSet has this claim.
+pub(super) fn has_member(claim: &str, observed: &Observed) -> bool {
+    let mut sets = observed.stateful_sets();
+    sets.any(|set| restarts::pod_name(set) == Volumes::pod_of(claim))
+}
+
+/// Those of the claims that removed members have left.
+pub(super) fn without_member(claims: &[String], observed: &Observed) -> Vec<String> {
+    let left = claims.iter().filter(|claim| !has_member(claim, observed));
+    left.cloned().collect()
 }
 
 /// Whether an empty claim has taken the name of one with the old data.

@@ -2,11 +2,11 @@
 
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use orlop_crds::{DatabaseTierStatus, Reason, RootCause, database_tier::RestoreStep};
+use orlop_crds::{DatabaseTierStatus, Reason, RootCause};
 use serde_json::Value;
 
 use super::{
-    PASSWORD, Pass, ValidatedMongoDb, backups, binding, build,
+    PASSWORD, Pass, ValidatedMongoDb, backups, binding, build, interrupted,
     restoring::{self, Stage},
     sharding, status, steps,
 };
@@ -137,7 +137,7 @@ fn before_nodes(pass: &Pass<'_>, status: &mut DatabaseTierStatus) -> Desired {
         .and_then(|it| binding::endpoint(it.get(binding::URI)?));
     let mut objects = vec![
         pass.credentials.auth(tier).into(),
-        pass.keys.secret(tier).into(),
+        interrupted::with_copy(pass.keys.secret(tier), pass.mongodb, pass.observed).into(),
     ];
     objects.extend(entries.map(|it| tier::binding(tier, it).into()));
     objects.push(tier::headless(tier, None, &build::PORTS).into());
@@ -177,7 +177,7 @@ fn is_replacing(set: &Object, observed: &Observed) -> bool {
 
 impl Desired {
     fn add_backups(&mut self, pass: &Pass<'_>, backups: Backups<'_>, stage: Stage<'_>) {
-        let is_restoring = stage.step().is_some_and(|it| it != RestoreStep::Starting);
+        let is_restoring = !stage.is_open() && !matches!(stage, Stage::Held(_));
         self.objects.extend(backups::objects(
             pass.mongodb,
             backups,

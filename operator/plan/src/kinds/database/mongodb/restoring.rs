@@ -23,7 +23,7 @@ use serde_json::json;
 use super::{
     Pass, ValidatedMongoDb, backups,
     files::{self, Tasks},
-    layout,
+    interrupted, layout,
 };
 use crate::{
     Kind, Object, ObjectName, Observed,
@@ -38,7 +38,6 @@ use crate::{
     names,
     program::job,
     protocols::mongodb::Part,
-    tier::{Volumes, restarts},
 };
 
 /// What the recorded step allows.
@@ -47,6 +46,8 @@ pub(super) enum Stage<'a> {
     Serving,
     /// A new database waits for its Restore, so that no client sees it empty.
     Held(&'a Restore),
+    /// The database has found an [`interrupted`] restore, and records it first.
+    Interrupted,
     Restoring(&'a RestoreRecord),
 }
 
@@ -60,6 +61,9 @@ impl<'a> Stage<'a> {
         {
             return Self::Restoring(record);
         }
+        if interrupted::find(mongodb, observed).is_some() {
+            return Self::Interrupted;
+        }
         let is_new =
             mongodb.recorded.primary.is_none() && !nodes(observed).any(pod_status::is_ready);
         restores::awaited(observed)
@@ -70,7 +74,7 @@ impl<'a> Stage<'a> {
     pub(super) const fn step(self) -> Option<RestoreStep> {
         match self {
             Self::Restoring(record) => Some(record.step),
-            Self::Serving | Self::Held(_) => None,
+            Self::Serving | Self::Held(_) | Self::Interrupted => None,
         }
     }
 
@@ -168,7 +172,9 @@ pub(super) fn advance(pass: &Pass<'_>, stage: Stage<'_>, is_settled: bool) -> Pr
             !claims.all(|claim| files::is_replaced(claim, data, pass.observed))
         });
         progress.discard(pass);
-        begin(pass, &progress.old_data).or_else(|| recorded.restore.clone())
+        interrupted::find(pass.mongodb, pass.observed)
+            .or_else(|| begin(pass, &progress.old_data))
+            .or_else(|| recorded.restore.clone())
     };
     // The log of a failed Job stays as long as its Restore.
     let failed = record
@@ -183,6 +189,10 @@ pub(super) fn cause(pass: &Pass<'_>, stage: Stage<'_>) -> Option<RootCause> {
     let record = match stage {
         Stage::Serving => return None,
         Stage::Held(restore) => return Some(restores::held(pass.tier(), restore)),
+        Stage::Interrupted => {
+            let detail = "the volumes are from an unfinished restore, which goes on";
+            return Some(pass.tier().cause(Reason::Restoring, detail));
+        }
         Stage::Restoring(record) => record,
     };
     let step = match record.step {
@@ -296,6 +306,7 @@ impl Progress {
                 .extend((!record.volumes.is_empty()).then(|| OldData {
                     restore: record.name.clone(),
                     volumes: record.volumes.clone(),
+                    outdated: files::without_member(&record.volumes, observed),
                     uid: Some(record.uid.clone()),
                     set_aside_at: Some(Time(whole_second(pass.now))),
                     ..OldData::default()
@@ -333,17 +344,12 @@ impl Progress {
     /// Deletes the old data of confirmed Restores. Removed members keep theirs, because no pod has their volumes.
     fn discard(&mut self, pass: &Pass<'_>) {
         let observed = pass.observed;
-        let has_member = |claim: &&String| {
-            observed
-                .stateful_sets()
-                .any(|it| restarts::pod_name(it) == Volumes::pod_of(claim))
-        };
         for mut data in std::mem::take(&mut self.old_data) {
             let uid = data.uid.clone().unwrap_or_default();
             let list = data
                 .volumes
                 .iter()
-                .filter(has_member)
+                .filter(|claim| files::has_member(claim, observed))
                 .map(|it| (it.clone(), VolumeTask::Discard(uid.clone())));
             let tasks = Tasks {
                 mongodb: pass.mongodb,
