@@ -7,7 +7,8 @@ use futures::future::try_join_all;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use lapin::{
     BasicProperties, Confirmation, Connection, ConnectionProperties,
-    options::{BasicPublishOptions, ConfirmSelectOptions},
+    options::{BasicPublishOptions, ConfirmSelectOptions, QueueDeclareOptions, QueueDeleteOptions},
+    types::{AMQPValue, FieldTable},
     uri::AMQPUri,
 };
 
@@ -32,18 +33,48 @@ impl JobQueue {
     /// # Errors
     /// When the broker has no binding.
     pub async fn of(namespace: &TestNamespace) -> Result<Self> {
+        Self::of_broker(namespace, BROKER).await
+    }
+
+    /// The same for a broker with another name.
+    ///
+    /// # Errors
+    /// When the broker has no binding.
+    pub async fn of_broker(namespace: &TestNamespace, broker: &str) -> Result<Self> {
         let secrets = namespace.api::<Secret>();
-        let binding = secrets.get(&format!("{BROKER}-binding")).await?;
+        let binding = secrets.get(&format!("{broker}-binding")).await?;
         let data = binding.data.context("the binding is empty")?;
         let uri = data.get("uri").context("the binding has no uri")?;
         let uri = String::from_utf8(uri.0.clone())?;
         let mut uri: AMQPUri = uri.parse().map_err(anyhow::Error::msg)?;
-        let address = namespace.service_ip(BROKER).await?;
+        let address = namespace.service_ip(broker).await?;
         uri.authority.host = address.to_string();
         Ok(Self {
             uri,
             metrics: SocketAddr::new(address, METRICS_PORT),
         })
+    }
+
+    /// Declares a stream beside the queue, and deletes it again.
+    ///
+    /// # Errors
+    /// When the broker refuses one of the two, as it does if its coordinator of streams has no majority.
+    pub async fn try_a_stream(&self) -> Result<()> {
+        let connection =
+            Connection::connect_uri(self.uri.clone(), ConnectionProperties::default()).await?;
+        let channel = connection.create_channel().await?;
+        let mut arguments = FieldTable::default();
+        arguments.insert(
+            "x-queue-type".into(),
+            AMQPValue::LongString("stream".into()),
+        );
+        channel
+            .queue_declare("history".into(), QueueDeclareOptions::durable(), arguments)
+            .await?;
+        channel
+            .queue_delete("history".into(), QueueDeleteOptions::default())
+            .await?;
+        Ok(connection.close(200, "done".into()).await?)
     }
 
     /// The queue with the metrics of one node of a cluster.

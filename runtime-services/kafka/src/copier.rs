@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use rdkafka::{
     Message as _,
-    error::{KafkaResult, RDKafkaErrorCode},
+    error::{KafkaError, KafkaResult, RDKafkaErrorCode},
     message::{Header, OwnedHeaders, OwnedMessage},
     producer::FutureRecord,
 };
@@ -88,10 +88,12 @@ pub(crate) fn is_large(record: &OwnedMessage) -> bool {
     parts.flatten().map(<[u8]>::len).sum::<usize>() > BATCH_BYTES_MAX
 }
 
+/// Kafka has one error for a record above the limit of its topic, and another for one above the size of a
+/// segment. A small volume has small segments.
 pub(crate) fn is_too_large(sent: &KafkaResult<()>) -> bool {
-    sent.as_ref().is_err_and(|error| {
-        error.rdkafka_error_code() == Some(RDKafkaErrorCode::MessageSizeTooLarge)
-    })
+    use RDKafkaErrorCode::{MessageBatchTooLarge, MessageSizeTooLarge};
+    let code = sent.as_ref().err().and_then(KafkaError::rdkafka_error_code);
+    matches!(code, Some(MessageSizeTooLarge | MessageBatchTooLarge))
 }
 
 async fn send(
@@ -112,4 +114,41 @@ async fn send(
             sent.map(drop).map_err(|(error, _)| error)
         })
         .await
+}
+
+#[cfg(test)]
+mod tests {
+    use rdkafka::{
+        Timestamp,
+        mocking::MockCluster,
+        types::{RDKafkaApiKey, RDKafkaRespErr},
+    };
+
+    use super::*;
+    use crate::scripted_node::cluster_at;
+
+    #[tokio::test]
+    async fn a_copy_above_the_limit_of_a_topic_or_of_a_segment_is_sent_again() {
+        let kafka = MockCluster::new(1).unwrap();
+        kafka.create_topic("jobs.dead", 1, 1).unwrap();
+        let (topic, time) = ("jobs".to_owned(), Timestamp::NotAvailable);
+        let record = OwnedMessage::new(Some(vec![0; 100_000]), None, topic, time, 0, 0, None);
+        for (refusal, is_stored) in [
+            (RDKafkaRespErr::RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE, true),
+            (
+                RDKafkaRespErr::RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE,
+                true,
+            ),
+            (
+                RDKafkaRespErr::RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED,
+                false,
+            ),
+        ] {
+            kafka.request_errors(RDKafkaApiKey::Produce, &[refusal]);
+            let cluster = cluster_at(&kafka.bootstrap_servers());
+            let copier = Copier::new(&cluster, "test", LastError::default());
+            let sent = copier.publish(&record, "jobs.dead", &[]).await;
+            assert_eq!(sent.is_ok(), is_stored, "{refusal:?}: {sent:?}");
+        }
+    }
 }

@@ -141,6 +141,7 @@ const BROKERS: Soak = Soak {
         "stories::external_broker::",
         "stories::kafka::large_dead_letters_",
         "stories::kafka::twenty_releases_",
+        "stories::kafka::two_requeues_",
         "stories::own_consumers::",
     ],
     // The stories mostly wait for idle workers.

@@ -7,9 +7,9 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::{ResourceExt as _, api::EvictParams};
 use orlop_crds::{AppPlatform, BrokerTier};
 use orlop_suites::{
-    JobLedger, Operator, TestNamespace, WAIT_MAX, ZoneFault, broker_nodes, database::is_ready,
-    eventually, figure, figure_seconds, fixture, in_namespace, observe_for, process, readiness,
-    ready_object, with,
+    JobLedger, JobQueue, Operator, TestNamespace, WAIT_MAX, ZoneFault, broker_nodes,
+    database::is_ready, eventually, figure, figure_seconds, fixture, in_namespace, observe_for,
+    process, readiness, ready_object, with,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -42,6 +42,11 @@ async fn rabbitmq_grows_and_shrinks_under_load_with_the_operator_killed_at_each_
                 .await?;
             let pods = broker_nodes(namespace).await?.len();
             ensure!(pods == nodes, "{pods} pods exist");
+            let queue = JobQueue::of_broker(namespace, "app-mq").await?;
+            eventually(WAIT_MAX, "streams work", async || {
+                queue.try_a_stream().await
+            })
+            .await?;
         }
         run.finish().await
     })

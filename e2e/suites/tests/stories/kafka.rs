@@ -93,6 +93,26 @@ async fn large_dead_letters_return_or_stay_and_hold_up_no_other() -> Result<()> 
     .await
 }
 
+#[tokio::test]
+#[ignore = "takes minutes: cargo xtask soak brokers"]
+async fn two_requeues_at_once_return_each_dead_letter_once() -> Result<()> {
+    in_namespace("kafka-requeues", async |namespace| {
+        namespace.start(&fixture("ledger-kafka")?).await?;
+        let ledger = JobLedger::of(namespace).await?;
+        ledger
+            .post("/publish?queue=jobs&failures=3&count=12")
+            .await?;
+        has_dead_letters(namespace, 12).await?;
+        let requeue = ["queue", "requeue", "jobs", "-n", namespace.name()];
+        let run = || namespace.cluster.orlop_succeeds(&requeue);
+        tokio::try_join!(run(), run())?;
+        let report = ledger.nothing_is_lost().await?;
+        ensure!(report.repeated == 0, "{report:?}");
+        Ok(())
+    })
+    .await
+}
+
 /// The old workers stop at the same time, so some of them commit while their group changes.
 #[tokio::test]
 #[ignore = "takes several minutes: cargo xtask soak brokers"]

@@ -5,7 +5,11 @@ mod groups;
 mod records;
 mod topics;
 
-use std::{net::SocketAddr, sync::Arc, time::Duration};
+use std::{
+    net::SocketAddr,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
 use axum::{
     Json, Router,
@@ -73,6 +77,9 @@ struct Agent {
     /// Hash of the header with the token. The time of a comparison of hashes reveals nothing.
     authorization: Vec<u8>,
     calls: Arc<Semaphore>,
+    /// Locked while a call requeues or deletes records. Two calls would both read the oldest ones, and each job
+    /// would return twice. `orlop` asks the first agent of a broker, so the others need not know.
+    removal: Mutex<()>,
     runtime: Handle,
 }
 
@@ -90,6 +97,7 @@ pub(crate) async fn serve(
         errors,
         authorization: Sha256::digest(format!("Bearer {}", args.token)).to_vec(),
         calls: Arc::new(Semaphore::new(CALLS_MAX)),
+        removal: Mutex::default(),
         runtime: Handle::current(),
     });
     // Wrong settings end the program at its start.

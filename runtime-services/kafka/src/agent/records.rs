@@ -2,6 +2,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
+    sync::PoisonError,
     time::{Duration, Instant},
 };
 
@@ -38,6 +39,8 @@ enum Copied {
 
 impl Agent {
     pub(super) fn visit(&self, visit: &Visit) -> KafkaResult<Visited> {
+        let removes = !matches!(visit.purpose, Purpose::Peek { .. });
+        let _removal = removes.then(|| self.removal.lock().unwrap_or_else(PoisonError::into_inner));
         let topic = visit.topic.as_str();
         let metadata = self.metadata(Some(topic))?;
         let partitions = metadata

@@ -408,7 +408,11 @@ fn no_node_may_be_evicted_while_another_one_copies_messages() {
 
 #[test]
 fn a_classic_queue_or_a_stream_is_named_and_keeps_its_node_from_being_removed() {
-    for nodes in [&["hold-mq2"][..], &["hold", "hold-mq1", "hold-mq2"]] {
+    for nodes in [
+        &["hold-mq2"][..],
+        &["hold-mq1"],
+        &["hold", "hold-mq1", "hold-mq2"],
+    ] {
         let mut world = World::new(0, 0);
         world.resize(3).settle();
         world.cluster.placements.push(Placement {

@@ -60,9 +60,16 @@ const TASK_TIMEOUT: Duration = Duration::from_secs(180);
 /// Stops the node `$0`, which then takes no further queue, and lets it leave with the vote of all members.
 /// `reset` also deletes its data, so that its volume can join again later. The node must run, because one
 /// of two nodes is no majority.
+///
+/// The coordinator of streams has members of its own, and forgets a node only later and by a majority. So the
+/// first node `$1` becomes its only member when the second one leaves, or no stream would ever work again. This
+/// comes after the stop, because the coordinator takes a running node back. If it fails, the node must still leave.
 pub(super) const LEAVE: Task = Task {
     name: "leave",
-    script: r#"rabbitmqctl --node "$0" stop_app && rabbitmqctl --node "$0" reset"#,
+    script: r#"rabbitmqctl --node "$0" stop_app || exit
+rabbitmqctl --node "$1" eval '[ra_server_proc:force_shrink_members_to_current_member({rabbit_stream_coordinator, node()})
+  || is_pid(whereis(rabbit_stream_coordinator)), length(rabbit_nodes:list_members()) =< 2].'
+rabbitmqctl --node "$0" reset"#,
 };
 
 /// Deletes each copy of a queue on the node `$0` that the leader of the queue does not count as a member.
@@ -190,7 +197,7 @@ impl Builder<'_> {
 
     pub(super) fn job(&self, task: &Task, index: u8) -> Job {
         let (nodes, tier) = (self.nodes, &self.nodes.tier);
-        let node = format!("rabbit@{}", nodes.host(index));
+        let [node, first] = [index, 0].map(|index| format!("rabbit@{}", nodes.host(index)));
         // The images of released versions have no `rabbitmqctl`.
         let is_older = nodes.existing_image.as_ref() == Some(&nodes.image);
         let pod = DataNodes {
@@ -200,7 +207,11 @@ impl Builder<'_> {
                 &nodes.image
             }
             .clone(),
-            command: Some(["sh", "-c", task.script, &node].map(str::to_owned).into()),
+            command: Some(
+                ["sh", "-c", task.script, &node, &first]
+                    .map(str::to_owned)
+                    .into(),
+            ),
             ports: Vec::new(),
             startup: None,
             readiness: None,

@@ -184,16 +184,16 @@ impl Members {
                 mark_claim(pass, nodes, last, true).unwrap_or(Step::Record(without))
             };
         }
-        let on_node = || {
-            cluster
-                .placements
-                .iter()
-                .filter(|it| it.nodes.contains(&host))
-        };
+        // The first removal waits until all further ones are possible too, because two nodes survive no loss.
+        let first = if self.is_removing { last } else { nodes.wanted };
+        let leaving: Vec<_> = (first..self.count).map(|index| nodes.host(index)).collect();
         // A classic queue would be lost. A stream would still count that node, and could lose its majority.
-        if let Some(fixed) = on_node().find(|placement| !placement.is_quorum) {
+        let is_fixed = |queue: &&Placement| {
+            !queue.is_quorum && leaving.iter().any(|host| queue.nodes.contains(host))
+        };
+        if let Some(fixed) = cluster.placements.iter().find(is_fixed) {
             let cause = format!(
-                "queue '{}' is no quorum queue, so Orlop cannot move it off the node that would be removed",
+                "queue '{}' is no quorum queue, so Orlop cannot move it off a node that would be removed",
                 fixed.queue
             );
             return Step::Blocked(
@@ -210,7 +210,10 @@ impl Members {
                 ..self
             });
         }
-        let removed = on_node().filter(|it| it.is_quorum).take(CHANGES_MAX);
+        let queues = cluster.placements.iter();
+        let removed = queues
+            .filter(|queue| queue.nodes.contains(&host))
+            .take(CHANGES_MAX);
         let removed: Vec<_> = removed
             .map(|it| Action::RemoveMember(member(it, &host)))
             .collect();
