@@ -100,6 +100,7 @@ pub(super) fn expected_without_shards(cache: &CacheTier) -> Option<replicated::R
         failover: None,
         restarts: Restarts::default(),
         stopping: [].into(),
+        outdated_volumes: [].into(),
     };
     Some(replicated::Reading::complete(&shape))
 }

@@ -61,6 +61,14 @@ pub(super) fn unschedulable(pod: &Pod) -> Option<Cause> {
     })
 }
 
+/// Whether some nodes lack the pod's volume, and a rule for spreading pods excludes others.
+pub(crate) fn spread_excludes_volume(pod: &Pod) -> bool {
+    pod_condition(pod, "PodScheduled").is_some_and(|(_, _, message)| {
+        message.contains("topology spread constraints")
+            && ELSEWHERE.iter().any(|words| message.contains(words))
+    })
+}
+
 fn claim_count(pod: &Pod) -> usize {
     let volumes = pod.spec.iter().flat_map(|spec| &spec.volumes).flatten();
     volumes

@@ -16,6 +16,7 @@ pub(crate) fn shape(shards: u16, replicas_per_shard: u16) -> Shape {
         failover: None,
         restarts: Restarts::default(),
         stopping: [].into(),
+        outdated_volumes: [].into(),
     }
 }
 
@@ -93,10 +94,15 @@ fn a_shard_without_any_volume_starts_empty_only_when_the_user_accepts_that_loss(
         }
         simulation.until_ready(120_000).unwrap_err();
         assert_eq!(simulation.cluster.violation, None);
-        let Some(CacheCause::DataLost { shard, promotion }) = cause(&simulation) else {
+        let Some(CacheCause::DataLost {
+            shard,
+            others,
+            promotion,
+        }) = cause(&simulation)
+        else {
             panic!("{shards:?}: {:?}", cause(&simulation));
         };
-        assert_eq!(shard, shards[0]);
+        assert_eq!([vec![shard], others].concat(), shards);
         simulation.check_quiet(60_000).unwrap();
         let nodes = simulation.cluster.own();
         let known = nodes.flat_map(|node| node.volume.table.values());
@@ -115,6 +121,34 @@ fn a_shard_without_any_volume_starts_empty_only_when_the_user_accepts_that_loss(
             "{shards:?}"
         );
     }
+}
+
+#[test]
+fn a_lost_shard_does_not_take_the_slots_of_a_shard_that_only_the_spec_lacks() {
+    let mut cluster = formed().cluster;
+    // The cache is applied again with two of its three shards, and the second one has lost its volumes.
+    for at in 0..cluster.nodes.len() {
+        match cluster.nodes[at].shard {
+            _ if cluster.nodes[at].is_foreign => (),
+            1 => cluster.lose_volume(at),
+            2 => {
+                cluster.delete(at);
+                cluster.nodes[at].exists = false;
+            }
+            _ => (),
+        }
+    }
+    (cluster.shape.size.shards, cluster.recorded) = (2, None);
+    let mut simulation = Simulation::new(cluster, 1, 7);
+    simulation.until_ready(120_000).unwrap_err();
+    assert_eq!(cause(&simulation), Some(CacheCause::OwnersMissing));
+
+    simulation.resize(shape(3, 1).size);
+    simulation.until_ready(120_000).unwrap_err();
+    let found = cause(&simulation);
+    let is_only_loss =
+        matches!(&found, Some(CacheCause::DataLost { shard: 1, others, .. }) if others.is_empty());
+    assert!(is_only_loss, "{found:?}");
 }
 
 #[test]

@@ -91,6 +91,7 @@ impl Servers {
             failover: None,
             restarts: Restarts::default(),
             stopping: [].into(),
+            outdated_volumes: [].into(),
         };
         let node = |shard: u8| ValkeyNode {
             name: shape.pod(shard.into(), 0),

@@ -60,14 +60,20 @@ pub enum CacheCause {
     TooFull { shards: u16, percent: u32 },
     /// All nodes of a shard without slots are replicas.
     NoPrimary { shard: u16 },
-    /// Slots belong to no node of the cache, although each shard has its primary.
+    /// Slots belong to shards that the spec lacks: each declared shard has its primary, or too few of them are
+    /// empty to explain the missing owners.
     OwnersMissing,
     /// No node of a shard answers.
     ShardDown { shard: u16, pods: Vec<String> },
     /// The primaries that answer are no majority, so no replica can be promoted.
     NoMajority { primaries: usize, shards: usize },
-    /// The volumes with a shard's data do not exist any more. `promotion` lets it start empty.
-    DataLost { shard: u16, promotion: Promotion },
+    /// The volumes with the data of this shard and of `others` do not exist any more. `promotion` lets them
+    /// start empty.
+    DataLost {
+        shard: u16,
+        others: Vec<u16>,
+        promotion: Promotion,
+    },
     /// Two volumes contain the same node identity.
     DuplicateIdentity { one: String, other: String },
     /// Two nodes belong to different clusters, which both contain data.
@@ -213,7 +219,7 @@ impl CacheCause {
             Self::DataLost { promotion, .. } => Fix::run(
                 [promote(promotion)],
                 format!(
-                    "bring back a volume, or let the shard start empty with the annotation `{annotation}: {promotion}` on the CacheTier"
+                    "bring back a volume, or let each lost shard start empty with the annotation `{annotation}: {promotion}` on the CacheTier"
                 ),
             ),
             Self::OwnersMissing => Fix::change(
@@ -315,10 +321,7 @@ impl fmt::Display for CacheCause {
                 f,
                 "{primaries} of {shards} primaries answer, which is no majority to promote a replica"
             ),
-            Self::DataLost { shard, .. } => write!(
-                f,
-                "the volumes with the data of shard {shard} do not exist any more"
-            ),
+            Self::DataLost { shard, others, .. } => f.write_str(&lost_shards(*shard, others)),
             Self::DuplicateIdentity { one, other } => write!(
                 f,
                 "the volumes of {one} and {other} contain the same node identity"
@@ -355,5 +358,14 @@ fn different_copies(copies: &[(Promotion, u64)]) -> String {
     format!(
         "the last primary is unknown, and the volumes have different numbers of keys: {}",
         copies.iter().map(count).collect::<Vec<_>>().join(", ")
+    )
+}
+
+fn lost_shards(first: u16, others: &[u16]) -> String {
+    let shards = [first].into_iter().chain(others.iter().copied());
+    let names: Vec<_> = shards.map(|shard| format!("shard {shard}")).collect();
+    format!(
+        "the volumes with the data of {} do not exist any more",
+        names.join(" and ")
     )
 }

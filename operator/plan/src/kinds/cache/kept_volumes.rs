@@ -1,24 +1,29 @@
-//! The volumes that a deleted cache has left.
+//! The volumes that a deleted cache or a removed node has left.
 //!
 //! Any volume of a shard may have belonged to its primary. So a cache that is applied again with fewer replicas
 //! first starts a node for each of them, and then shrinks as usual. Missing shards need no such search, because
-//! the other nodes report their slots.
+//! the other nodes report their slots. A cache without shards has no such report, so it looks for a second shard.
 //!
 //! The claim of a replica that was removed earlier also stays, with outdated data. It is marked at its removal,
-//! and starts no node.
+//! and starts no node. If its replica returns to a cache without shards, the mark stays until the node has copied
+//! the present keys, so that the old ones never replace them.
+
+use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use orlop_crds::{Fix, Reason, RootCause};
 
-use super::{Shape, Size, validate::ValidatedCache};
+use super::{Size, progress::Progress, validate::ValidatedCache};
 use crate::{
     ObjectName, Observed, Write,
     tier::{Volumes, is_emptied, may_have_data, set_emptied},
 };
 
-/// The claims of the replicas that each shard could have in addition to the declared ones.
-pub(super) fn claims_of_further_replicas(shape: &Shape) -> Vec<ObjectName> {
+/// The claims that a deleted cache could have left in addition to those of the declared nodes.
+pub(super) fn further_claims(cache: &ValidatedCache) -> Vec<ObjectName> {
+    let shape = &cache.shape;
     let all = Size {
-        shards: shape.size.shards,
+        shards: shape.size.shards + u16::from(cache.is_replicated()),
         ..Size::MAX
     };
     all.positions()
@@ -27,35 +32,74 @@ pub(super) fn claims_of_further_replicas(shape: &Shape) -> Vec<ObjectName> {
         .collect()
 }
 
-/// The nodes that must run. Until a formation is recorded, they include those with a kept volume.
+/// Why a new cache without shards must not start: it would be ready with the keys of one of several shards.
+pub(super) fn other_mode(cache: &ValidatedCache, observed: &Observed) -> Option<RootCause> {
+    let is_new = cache.formation.is_none() && observed.stateful_sets().next().is_none();
+    let mut kept = with_data(cache, observed).filter(|_| is_new && cache.is_replicated());
+    kept.find(|(_, shard)| *shard > 0)?;
+    let detail = "the kept volumes are those of a cache with several shards, and `mode: Replicated` would \
+                  have the keys of only the first one";
+    let fix = "the mode of an existing cache cannot change, so remove the cache, and add it again with its \
+               earlier mode and `shards`; for an empty cache, delete all its claims or choose another name";
+    Some(
+        cache
+            .tier
+            .cause(Reason::DataConflict, detail)
+            .with_fix(Fix::outside(fix)),
+    )
+}
+
+/// The nodes that must run. Until a formation is recorded, they include the replicas with a kept volume.
 pub(super) fn running_size(cache: &ValidatedCache, observed: &Observed) -> Size {
     if cache.formation.is_some() {
         return cache.shape.running_size(cache.formation.as_ref());
     }
-    let kept = observed
-        .claims
-        .iter()
-        .filter(|claim| may_have_data(claim) && !is_emptied(claim));
-    cache.shape.size_with(kept.filter_map(pod_of))
+    let kept =
+        with_data(cache, observed).filter(|(_, shard)| *shard == 0 || !cache.is_replicated());
+    cache.shape.size_with(kept.map(|(pod, _)| pod))
+}
+
+/// The pods of a cache without shards whose claims are marked.
+pub(super) fn outdated(cache: &ValidatedCache, observed: &Observed) -> BTreeSet<String> {
+    let claims = observed.claims.iter();
+    let marked =
+        claims.filter(|claim| cache.is_replicated() && may_have_data(claim) && is_emptied(claim));
+    marked.filter_map(pod_of).map(str::to_owned).collect()
 }
 
 /// Marks the claims of the nodes that this pass removes, and takes the mark from those of nodes that have returned.
 pub(super) fn marks(
     cache: &ValidatedCache,
+    progress: Option<&Progress>,
     removes_nodes: bool,
     observed: &Observed,
 ) -> Vec<Write> {
     let size = running_size(cache, observed);
     let write = |claim| {
-        let (shard, index) = cache.shape.position(pod_of(claim)?)?;
+        let pod = pod_of(claim)?;
+        let (shard, index) = cache.shape.position(pod)?;
+        let node = progress.and_then(|progress| progress.nodes.get(pod));
+        // In a cluster the slots decide whose keys count.
+        let is_current = !cache.is_replicated() || node.is_some_and(|node| node.ready);
         match (size.contains(shard, index), is_emptied(claim)) {
-            (true, true) => set_emptied(&cache.tier, claim, false),
+            (true, true) if is_current => set_emptied(&cache.tier, claim, false),
             (false, false) if removes_nodes => set_emptied(&cache.tier, claim, true),
             _ => None,
         }
     };
     let claims = observed.claims.iter().filter(|claim| may_have_data(claim));
     claims.filter_map(write).collect()
+}
+
+/// Pod and shard of each claim that may have present keys.
+fn with_data<'a>(
+    cache: &'a ValidatedCache,
+    observed: &'a Observed,
+) -> impl Iterator<Item = (&'a str, u16)> {
+    let claims = observed.claims.iter();
+    let kept = claims.filter(|claim| may_have_data(claim) && !is_emptied(claim));
+    kept.filter_map(pod_of)
+        .filter_map(|pod| Some((pod, cache.shape.position(pod)?.0)))
 }
 
 fn pod_of(claim: &PersistentVolumeClaim) -> Option<&str> {

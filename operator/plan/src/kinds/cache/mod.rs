@@ -61,8 +61,8 @@ pub(crate) use self::{
     validate::NAME_CHARS_MAX,
 };
 use crate::{
-    BrokenRule, Invalid, Kind, Needs, ObjectName, Observed, Reconcile, Report, Settings, Sources,
-    Writes,
+    BrokenRule, Invalid, Kind, Needs, ObjectName, Observed, Readiness, Reconcile, Report, Settings,
+    Sources, Writes,
     engine::{present_reason, remedy, rules, soon},
     tier::{self, restarts},
 };
@@ -169,6 +169,17 @@ fn plan(
     observed: &Observed,
     now: Timestamp,
 ) -> Report<CacheTierStatus> {
+    if let Some(cause) = kept_volumes::other_mode(cache, observed) {
+        let report = Report::new(
+            CacheTierStatus::default(),
+            Readiness::from(cause),
+            Writes::default(),
+        );
+        return Report {
+            wake_at: Some(soon(now)),
+            ..report
+        };
+    }
     let credentials = CacheCredentials::of(cache, observed);
     let certificate = Certificate::of(cache.proxy.as_ref(), observed, now);
     let nodes = workloads::to_create(cache, recorded, observed);
@@ -187,6 +198,7 @@ fn plan(
     let shape = Shape {
         restarts: restarts::of(&without_removals, observed),
         stopping: stopping.collect(),
+        outdated_volumes: kept_volumes::outdated(cache, observed),
         ..cache.shape.clone()
     };
 
@@ -202,9 +214,10 @@ fn plan(
     let restart = step.and_then(|step| step.restart.as_deref());
     restarts::delay(&mut writes, restart, observed);
     // First, because a claim is no longer read when its StatefulSet is gone.
-    writes
-        .list
-        .splice(..0, kept_volumes::marks(cache, may_remove, observed));
+    writes.list.splice(
+        ..0,
+        kept_volumes::marks(cache, progress.as_ref(), may_remove, observed),
+    );
     writes
         .list
         .extend(cache.volumes.writes(&cache.tier, observed));

@@ -112,7 +112,7 @@ impl View<'_> {
         let pods = self.node_pods();
         let of_nodes = diagnosis::diagnose(None, &pods, self.observed, self.now);
         let of_pods = of_nodes
-            .map(|cause| self.cache.tier.blamed(cause))
+            .map(|cause| zones::explain(self.cache.tier.blamed(cause), self.cache, &pods))
             .or_else(|| {
                 let of_sentinels = sentinels::cause(self.cache, self.observed, self.now);
                 let is_theirs =
@@ -280,6 +280,8 @@ impl View<'_> {
     /// State of each node by its own answer. A node without an answer keeps its recorded state.
     fn nodes(&self, recorded: Option<&CacheTierStatus>) -> Vec<CacheNode> {
         let shape = &self.cache.shape;
+        // Claims are read as long as a node is not ready, so the removal of a mark is repeated if it fails.
+        let outdated = kept_volumes::outdated(self.cache, self.observed);
         let node = |(shard, index)| {
             let name = shape.stateful_set(shard, index);
             let last =
@@ -304,7 +306,7 @@ impl View<'_> {
                 zone: zone.or_else(|| last?.zone.clone()),
                 slots,
                 epoch,
-                ready,
+                ready: ready && !outdated.contains(&shape.pod(shard, index)),
                 name,
             }
         };

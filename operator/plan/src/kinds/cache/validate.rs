@@ -87,9 +87,8 @@ pub(super) fn validate(object: &CacheTier, settings: &Settings) -> Result<Hostin
         (Some(valkey), None) => {
             let mut cache = own(object, valkey, tier, proxy, settings)?;
             if cache.formation.is_none() {
-                cache.volumes = cache
-                    .volumes
-                    .with_removed(kept_volumes::claims_of_further_replicas(&cache.shape));
+                let further = kept_volumes::further_claims(&cache);
+                cache.volumes = cache.volumes.with_removed(further);
             }
             Ok(Hosting::Own(Box::new(cache)))
         }
@@ -148,6 +147,7 @@ fn own(
             failover: request(FAILOVER_ANNOTATION),
             restarts: Restarts::default(),
             stopping: [].into(),
+            outdated_volumes: [].into(),
         },
         formation: object.status.as_ref().and_then(formation),
         is_resharding: recorded.is_some_and(|recorded| recorded.shards != valkey.shards()),

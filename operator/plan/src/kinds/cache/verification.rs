@@ -98,17 +98,39 @@ fn check_primary(cluster: &ClusterView<'_>, shard: u16) -> Result<(), Pending> {
 
 /// All volumes of a shard are lost. Its new primary gets the slots only if the user accepts that, because the
 /// old volumes may come back. The other nodes must forget the old owner first.
+///
+/// It gets the slots of all lost shards, and passes them on later. So none of them may belong to a shard that has
+/// its volumes, and is only missing in the spec.
 fn start_empty(cluster: &ClusterView<'_>, shard: u16) -> Result<(), Pending> {
     let Some(leader) = cluster.leader(shard) else {
         return Err(CacheCause::Converging.into());
     };
+    let is_empty = |other: &u16| *other != shard && cluster.owner(*other) == SlotOwner::Unassigned;
+    let others: Vec<_> = (0..cluster.size.shards).filter(is_empty).collect();
+    let lost_owners = |node: &LiveNode<'_>| {
+        node.owners()
+            .filter(|(id, _)| cluster.by_id(id).is_none())
+            .count()
+    };
+    if cluster
+        .live
+        .iter()
+        .any(|node| lost_owners(node) > others.len() + 1)
+    {
+        return Err(CacheCause::OwnersMissing.into());
+    }
     // An empty shard has no epoch. A hash of the identity of its node differs after each loss.
     let promotion = Promotion {
         pod: leader.name.clone(),
         epoch: stable::hash(leader.view.id.as_str()) % 1_000_000,
     };
     if cluster.shape.promotion.as_ref() != Some(&promotion) {
-        return Err(CacheCause::DataLost { shard, promotion }.into());
+        return Err(CacheCause::DataLost {
+            shard,
+            others,
+            promotion,
+        }
+        .into());
     }
     let owners = cluster
         .live

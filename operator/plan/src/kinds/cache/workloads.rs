@@ -53,12 +53,13 @@ pub(super) fn pods(cache: &ValidatedCache, observed: &Observed) -> BTreeSet<Stri
         .collect()
 }
 
-/// The claims to read. While a cache starts or shrinks, that of each node is read, because it may gain or lose the
-/// [mark of a removed node](super::kept_volumes::marks).
+/// The claims to read. While a cache starts, shrinks or attaches a replica, that of each node is read, because it may
+/// gain or lose the [mark of a removed node](super::kept_volumes::marks).
 pub(super) fn claims(cache: &ValidatedCache, observed: &Observed) -> Vec<ObjectName> {
     let pods = pods(cache, observed);
     let mut claims = BTreeSet::new();
-    if cache.formation.is_none() || pods.len() > cache.shape.size.positions().count() {
+    let shrinks = pods.len() > cache.shape.size.positions().count();
+    if cache.formation.is_none() || shrinks || cache.is_replicated() && cache.lacks_copies {
         claims.extend(pods.iter().map(|pod| Volumes::claim_of(pod)));
     }
     claims.extend(cache.volumes.claims(pods, observed));

@@ -9,11 +9,14 @@ use std::collections::BTreeSet;
 use k8s_openapi::api::core::v1::{
     Affinity, Pod, PodAffinityTerm, PodAntiAffinity, TopologySpreadConstraint,
 };
-use orlop_crds::cache_tier::{CacheNode, CacheRole, ZoneMajority};
+use orlop_crds::{
+    Fix, Reason, RootCause,
+    cache_tier::{CacheNode, CacheRole, ZoneMajority},
+};
 
 use super::{build::label_selector_of, sentinels, validate::ValidatedCache};
 use crate::{
-    Invalid, Observed,
+    Invalid, Observed, diagnosis,
     kube::{labels, metadata::label, pods},
     protocols::valkey::shape::ZoneRule,
 };
@@ -38,6 +41,27 @@ pub(super) fn refusal(cache: &ValidatedCache, observed: &Observed) -> Option<Inv
     let message = "must not be Refuse, because the cache was created in fewer than three zones, and \
                    its volumes cannot move; add a cache with another name instead";
     is_refused.then(|| Invalid::new("spec.zoneMajority", message))
+}
+
+/// Gives the cause the fix for a first node that may not enter the zone of its volume.
+///
+/// The first nodes of all shards must be in different zones. One that has lost its volume can get the new one in
+/// the zone of another first node while that pod is away, and then only one of them can run.
+pub(super) fn explain(cause: RootCause, cache: &ValidatedCache, pods: &[&Pod]) -> RootCause {
+    let is_pending = matches!(cause.reason, Reason::Unschedulable | Reason::VolumePending);
+    let has_rule = !cache.is_replicated() && cache.shape.zones == ZoneRule::MajoritySurvives;
+    if !(is_pending
+        && has_rule
+        && pods
+            .iter()
+            .any(|pod| diagnosis::spread_excludes_volume(pod)))
+    {
+        return cause;
+    }
+    cause.with_fix(Fix::change(
+        "spec.zoneMajority",
+        "the zone of the volume has too many first nodes of shards: set `zoneMajority: Allow`",
+    ))
 }
 
 /// Whether the existing nodes were created without a required zone.

@@ -19,6 +19,8 @@ pub struct Shape {
     pub restarts: Restarts,
     /// Pods that are being deleted, for example by the drain of a Kubernetes node.
     pub stopping: BTreeSet<String>,
+    /// Pods of replicas that were removed and have returned, until they have copied the present keys.
+    pub outdated_volumes: BTreeSet<String>,
 }
 
 /// Number of nodes.

@@ -289,6 +289,17 @@ fn keys_that_only_a_further_volume_has_wait_for_a_choice() {
 }
 
 #[test]
+fn the_keys_of_a_removed_replica_do_not_return_to_a_cache_that_was_emptied_since() {
+    for has_record in [false, true] {
+        let mut run = applied_again(&[], &[1, 2]);
+        run.formation = Run::start(1).formation.filter(|_| has_record);
+        run.world.shape.outdated_volumes = ["cache-0-1-0".to_owned()].into();
+        run.until_complete();
+        assert_eq!((run.primary(), run.lost(&[1, 2])), (0, 2));
+    }
+}
+
+#[test]
 fn a_requested_failover_happens_once() {
     let mut run = Run::start(1);
     let epoch = match &run.world.read().nodes["cache-0-0-0"].state {

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::Simulation;
 use crate::tier::answer;
 
-fn cache(spec: &Value) -> Simulation {
+pub(super) fn cache(spec: &Value) -> Simulation {
     let mut simulation = Simulation::of("test", "cache", spec);
     simulation.images = Images {
         valkey: "valkey:9".to_owned(),

@@ -4,7 +4,7 @@ use orlop_crds::Reason;
 use orlop_plan::{Object, Write, labels::EMPTIED};
 use serde_json::{Value, json};
 
-use super::{Simulation, updated};
+use super::{Simulation, access::cache, updated};
 
 #[test]
 fn new_nodes_start_in_their_order_and_are_deleted_after_they_have_left_the_record() {
@@ -133,4 +133,44 @@ fn the_claim_of_a_replica_is_marked_when_it_has_left_the_record() {
         marks(&mut simulation),
         [("data-cache-0-1-0".to_owned(), true)]
     );
+}
+
+fn without_shards(claims: Vec<Value>) -> Simulation {
+    let mut simulation = cache(&json!({"valkey": {"mode": "Replicated"}}));
+    simulation.claims = claims;
+    simulation
+}
+
+#[test]
+fn a_replica_that_returns_to_a_cache_without_shards_keeps_its_mark_while_it_has_not_copied() {
+    let mut simulation = without_shards(vec![claim("0-0", false), claim("0-1", true)]);
+    for _ in 0..3 {
+        assert_eq!(marks(&mut simulation), []);
+        simulation.run_pods();
+    }
+    assert_eq!(simulation.stateful_sets(), ["cache-0-0", "cache-0-1"]);
+}
+
+#[test]
+fn a_cache_without_shards_does_not_start_on_the_first_of_several_shards() {
+    let mut simulation = without_shards(vec![claim("0-0", false), claim("1-1", false)]);
+    assert_eq!(simulation.pass().writes, []);
+    assert_eq!(simulation.ready().0, Reason::DataConflict);
+    // The shard was removed before, so the first one has all keys.
+    simulation.claims[1] = claim("1-1", true);
+    simulation.pass();
+    assert_eq!(simulation.stateful_sets(), ["cache-0-0"]);
+}
+
+#[test]
+fn a_first_node_that_may_not_enter_the_zone_of_its_volume_names_the_rule() {
+    let mut simulation = Simulation::complete();
+    let message = "0/3 nodes are available: 1 node(s) didn't match pod topology spread constraints, \
+                   2 node(s) didn't match PersistentVolume's node affinity.";
+    let pending = json!({"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message});
+    simulation.set_pods(&json!({"phase": "Pending", "conditions": [pending]}));
+    simulation.observed.snapshots.valkey = None;
+    simulation.pass();
+    let (_, message) = simulation.ready();
+    assert!(message.contains("`zoneMajority: Allow`"), "{message}");
 }

@@ -49,9 +49,11 @@ pub(super) fn recover(group: &Group<'_>) -> Pending {
 
 /// A cache that starts from kept volumes has no record of its last primary, and Valkey does not say
 /// how old the data on a volume is. A replica that was away may well have the most keys. So if the
-/// copies differ, the user chooses the one that replaces the others. `None` if they do not.
+/// copies differ, the user chooses the one that replaces the others. `None` if they do not. A volume
+/// that is known to be outdated is no choice.
 fn choose_among_copies(group: &Group<'_>) -> Option<Pending> {
-    let mut copies: Vec<_> = group.nodes.iter().filter(|node| keys(node) > 0).collect();
+    let current = group.nodes.iter().filter(|node| !is_outdated(group, node));
+    let mut copies: Vec<_> = current.filter(|node| keys(node) > 0).collect();
     // A further volume may be that of a replica which was removed long ago, so an empty cache is a choice too.
     if !copies.iter().any(|node| group.is_wanted(node)) {
         copies.extend(group.nodes.iter().find(|node| group.is_wanted(node)));
@@ -119,11 +121,16 @@ fn rank(group: &Group<'_>, node: &LiveNode<'_>) -> impl Ord + use<> {
     (
         is_recent(node),
         offset,
+        !is_outdated(group, node),
         was_primary && keys(node) > 0,
         keys(node),
         was_primary,
         index,
     )
+}
+
+fn is_outdated(group: &Group<'_>, node: &LiveNode<'_>) -> bool {
+    group.shape.outdated_volumes.contains(node.pod)
 }
 
 /// Whether the node has had all data and has received writes until a moment ago.
