@@ -9,6 +9,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::api::DeleteParams;
 use orlop_crds::{
     Restore,
+    database_tier::RestoreStep,
     restore::RestorePhase::{Failed, Refused, Succeeded},
 };
 use orlop_suites::{
@@ -219,6 +220,72 @@ async fn an_isolated_replica_set_comes_back_from_a_bucket_and_no_restore_loses_i
         .await
     });
     Box::pin(test).await
+}
+
+#[tokio::test]
+#[ignore = "takes minutes: cargo xtask soak documents"]
+async fn a_database_that_is_deleted_during_a_restore_has_all_of_the_backup_or_of_its_old_data()
+-> Result<()> {
+    let test = in_namespace("mongo-interrupted", async |namespace| {
+        let app = DocumentHistory::application(&json!({}), &json!({}))?;
+        let history = DocumentHistory::start(namespace, &app).await?;
+        let database = Database::of(namespace, DATABASE);
+        history.add_shapes("early").await?;
+        database.back_up("early").await?;
+        let early = history.state().await?;
+        history.add_shapes("late").await?;
+        let late = history.state().await?;
+
+        let spec = json!({"to": {"backup": "early"}});
+        database.request_restore("given-up", spec.clone()).await?;
+        delete_while_loading(&database, "given-up").await?;
+        let restores = namespace.api::<Restore>();
+        restores
+            .delete("given-up", &DeleteParams::default())
+            .await?;
+        namespace.start(&app).await?;
+        history.has_state(&late).await?;
+
+        database.request_restore("resumed", spec.clone()).await?;
+        delete_while_loading(&database, "resumed").await?;
+        database.restore("resumed", spec, Succeeded).await?;
+        history.has_state(&early).await?;
+
+        // Nothing is left that a later deletion would take for an unfinished restore.
+        history.add_shapes("last").await?;
+        let last = history.state().await?;
+        delete(&database).await?;
+        database.has_nodes(1).await?;
+        history.has_state(&last).await
+    });
+    Box::pin(test).await
+}
+
+async fn delete_while_loading(database: &Database, restore: &str) -> Result<()> {
+    eventually(
+        WAIT_MAX,
+        "an empty database has replaced the data",
+        async || {
+            let record = database
+                .status()
+                .await?
+                .restore
+                .context("it has no record")?;
+            ensure!(
+                record.name == restore && record.step == RestoreStep::Replacing,
+                "{record:?}"
+            );
+            Ok(())
+        },
+    )
+    .await?;
+    delete(database).await
+}
+
+/// Deletes the DatabaseTier, which its application creates again at once.
+async fn delete(database: &Database) -> Result<()> {
+    let command = format!("delete databasetier {DATABASE} --wait=false");
+    database.namespace.kubectl(&command).await.map(drop)
 }
 
 /// Kills the primary, and returns a time at which its successor has worked for a while.
