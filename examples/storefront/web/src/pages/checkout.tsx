@@ -29,8 +29,7 @@ export default function Checkout() {
       <Page title="Checkout">
         <h1>Checkout</h1>
         <p>
-          Your cart is empty.{' '}
-          <CatalogueLink />
+          Your cart is empty. <CatalogueLink />
         </p>
       </Page>
     );

@@ -9,8 +9,7 @@ export default function SignIn() {
       <SignedIn>
         {() => (
           <p>
-            You are signed in.{' '}
-            <CatalogueLink />
+            You are signed in. <CatalogueLink />
           </p>
         )}
       </SignedIn>
