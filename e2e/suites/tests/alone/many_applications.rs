@@ -35,7 +35,7 @@ const PASS_MILLIS_MAX: &str = "ORLOP_PASS_MILLIS_MAX";
 const MEASUREMENTS_MAX: usize = 3;
 /// Each round causes a hundred passes or more.
 const ROUNDS_MAX: usize = 30;
-/// Requests at the same time. The operator shares two cores with them.
+/// Secrets that are created at the same time.
 const REQUESTS_AT_ONCE: usize = 4;
 /// Time for writes that follow the first passes after a restart.
 const RESTARTED_FOR: Duration = Duration::from_secs(5);
@@ -150,32 +150,24 @@ async fn a_restart_writes_nothing(namespace: &TestNamespace, operator: &Operator
     Ok(())
 }
 
-/// Sets an annotation without a meaning on all AppServices and AppPlatforms.
+/// Sets an annotation without a meaning on all AppServices and AppPlatforms. One request at a time leaves a core
+/// to the operator, whose passes would otherwise include its waits for the API server's share of the processors.
 async fn annotate_all(namespace: &TestNamespace, value: &str) -> Result<()> {
     let annotation = json!({"metadata": {"annotations": {"suites.test/round": value}}});
-    let annotation = Patch::Merge(annotation);
+    let (annotation, parameters) = (Patch::Merge(annotation), PatchParams::default());
     let services = namespace.api::<AppService>();
     let platforms = namespace.api::<AppPlatform>();
-    let all = services.list(&ListParams::default()).await?;
-    let patches = all.iter().map(|service| {
-        let (services, platforms, annotation) = (&services, &platforms, &annotation);
-        async move {
-            let owner = service.owner_references().first();
-            let owner = owner.context("the AppService has no owner")?;
-            let parameters = PatchParams::default();
-            services
-                .patch(&service.name_any(), &parameters, annotation)
-                .await?;
-            platforms
-                .patch(&owner.name, &parameters, annotation)
-                .await?;
-            Ok(())
-        }
-    });
-    stream::iter(patches)
-        .buffer_unordered(REQUESTS_AT_ONCE)
-        .try_collect()
-        .await
+    for service in services.list(&ListParams::default()).await? {
+        let owner = service.owner_references().first();
+        let owner = owner.context("the AppService has no owner")?;
+        services
+            .patch(&service.name_any(), &parameters, &annotation)
+            .await?;
+        platforms
+            .patch(&owner.name, &parameters, &annotation)
+            .await?;
+    }
+    Ok(())
 }
 
 async fn create_secrets(namespace: &TestNamespace) -> Result<()> {
