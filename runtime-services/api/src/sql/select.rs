@@ -113,6 +113,11 @@ mod tests {
         let list = fixture::list("shipments", "include=product,items.warehouse").unwrap();
         let rows = list.rows.and(Predicate::id(Uuid::nil()));
         insta::assert_snapshot!(one(&fixture::model(), &rows, &list.selection).text);
+        // The hash of this text is a part of each `ETag`.
+        insta::assert_snapshot!(
+            "representation",
+            representation(&fixture::model(), &rows, &list.selection).text
+        );
     }
 
     #[test]
