@@ -67,7 +67,7 @@ impl Repair {
         applied: Option<Position>,
     ) -> Result<()> {
         if matches!(role, Role::Primary | Role::Standby) {
-            // A planned restart is over before the first check.
+            // A working node needs no check, and the first one comes an interval after it has stopped working.
             (self.stall, self.checked_at) = (None, Some(Instant::now()));
         }
         if self

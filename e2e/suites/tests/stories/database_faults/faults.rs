@@ -1,6 +1,6 @@
 //! Faults of a database heal, or its status names their cause and their fix.
 
-use std::time::Duration;
+use std::{io, path::Path, time::Duration};
 
 use anyhow::{Context as _, Result, ensure};
 use orlop_contract::postgres::DATA_DIR;
@@ -8,7 +8,7 @@ use orlop_crds::restore::RestorePhase;
 use orlop_suites::{
     TestNamespace, WAIT_MAX,
     database::{
-        Ledger, SmallVolume,
+        Database, Ledger, SmallVolume,
         bucket::{Bucket, KEY, PASSPHRASE},
         small::{FILL, manifest, start},
     },
@@ -89,16 +89,10 @@ async fn a_standby_that_has_fallen_too_far_behind_gets_a_new_copy() -> Result<()
 async fn a_standby_that_has_ended_during_the_removal_of_its_data_gets_a_new_copy() -> Result<()> {
     in_namespace("half-removed", async |namespace| {
         let (database, ledger) = start(namespace, &manifest("database", 1, None)?).await?;
-        database.has_quorum(1).await?;
-        let standby = database
-            .pods("standby")
-            .await?
-            .pop()
-            .context("no standby")?;
-        let data = process::path(&standby, DATA_DIR)?;
-        std::fs::remove_file(data.join("PG_VERSION"))?;
-        process::kill(&standby)?;
-        namespace.replace_killed(&standby).await?;
+        damage_standby(&database, |data| {
+            std::fs::remove_file(data.join("PG_VERSION"))
+        })
+        .await?;
 
         database.has_quorum(1).await?;
         ledger
@@ -118,18 +112,10 @@ async fn a_standby_that_waits_for_a_lost_part_of_the_log_at_its_start_gets_a_new
         CHECKPOINT LOCATION: 0/1000028\nBACKUP METHOD: pg_rewind\nBACKUP FROM: standby\n";
     in_namespace("rewound", async |namespace| {
         let (database, ledger) = start(namespace, &manifest("database", 1, None)?).await?;
-        database.has_quorum(1).await?;
-        let standby = database
-            .pods("standby")
-            .await?
-            .pop()
-            .context("no standby")?;
-        std::fs::write(
-            process::path(&standby, DATA_DIR)?.join("backup_label"),
-            LABEL,
-        )?;
-        process::kill(&standby)?;
-        namespace.replace_killed(&standby).await?;
+        damage_standby(&database, |data| {
+            std::fs::write(data.join("backup_label"), LABEL)
+        })
+        .await?;
 
         let access = database.access("read-uri").await?;
         observe_for(Duration::from_secs(150), "a standby that cannot start").await;
@@ -143,6 +129,22 @@ async fn a_standby_that_waits_for_a_lost_part_of_the_log_at_its_start_gets_a_new
         ledger.verify(&access).await.map(drop)
     })
     .await
+}
+
+/// Changes the data directory of a standby that has caught up, and kills its pod, so that it starts from that data.
+async fn damage_standby(
+    database: &Database,
+    damage: impl FnOnce(&Path) -> io::Result<()>,
+) -> Result<()> {
+    database.has_quorum(1).await?;
+    let standby = database
+        .pods("standby")
+        .await?
+        .pop()
+        .context("no standby")?;
+    damage(&process::path(&standby, DATA_DIR)?)?;
+    process::kill(&standby)?;
+    database.namespace.replace_killed(&standby).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
