@@ -1,9 +1,9 @@
 //! Reads the state of the node, and decides whether its pod is ready.
 
-use std::{collections::BTreeMap, convert::Infallible, time::Duration};
+use std::{collections::BTreeMap, convert::Infallible, sync::LazyLock, time::Duration};
 
 use anyhow::{Result, ensure};
-use orlop_contract::postgres::{DATABASE, NodeStatus, Role, USER};
+use orlop_contract::postgres::{NodeStatus, Role, USER};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::{Client, types::Type};
 
@@ -28,7 +28,7 @@ const CAUGHT_UP_BYTES: i64 = 16 << 20;
 /// open it again after it has closed it. The agent then does that itself.
 const RESET_MAX: Duration = Duration::from_secs(20);
 
-const QUERY: &str = "select
+const COLUMNS: &str = "
     pg_is_in_recovery(),
     (select system_identifier from pg_control_system()),
     case when not pg_is_in_recovery() then left(pg_walfile_name(pg_current_wal_lsn()), 8) end,
@@ -39,9 +39,9 @@ const QUERY: &str = "select
         select json_object_agg(application_name, greatest(pg_current_wal_lsn() - replay_lsn, 0))
         from pg_stat_replication where replay_lsn is not null)::text end,
     (select min(backup_streamed * 10 / nullif(backup_total, 0)) * 10 from pg_stat_progress_basebackup),
-    (select rolpassword from pg_authid where rolname = $1),
-    (select pg_database.oid from pg_database, pg_roles where datname = $2 and rolname = $1
-        and datallowconn and datconnlimit <> 0 and has_database_privilege(pg_roles.oid, pg_database.oid, 'connect'))";
+    (select rolpassword from pg_authid where rolname = $1)";
+static QUERY: LazyLock<String> =
+    LazyLock::new(|| format!("select {COLUMNS}, ({})", setup::find_open_database()));
 
 /// One answer of PostgreSQL.
 #[derive(Default)]
@@ -66,7 +66,7 @@ struct Monitor {
     /// `None` until this process has set up the database.
     set_up: Option<setup::Stored>,
     /// Since when the clients' database is closed, or is not the one that was set up.
-    replaced: Option<Instant>,
+    unusable: Option<Instant>,
     /// The timeline for which the volume records this node as the primary.
     recorded: Option<u32>,
     /// Whether the standby has caught up since it started or was last detached for too long.
@@ -93,7 +93,10 @@ pub(super) async fn run(node: &Node) -> Result<Infallible> {
             Role::Primary => monitor.set_up(node, &reading).await,
             _ => monitor.follow(node, &reading).await,
         };
-        let (role, applied) = (reading.role, reading.applied);
+        let role = reading.role;
+        let left_behind = monitor
+            .detached
+            .map(|_| reading.applied.unwrap_or_default());
         publish(node, reading)?;
         if is_ready {
             node.health.set_ready();
@@ -103,7 +106,7 @@ pub(super) async fn run(node: &Node) -> Result<Infallible> {
         if let Some(cluster) = &node.config.patroni
             && let Err(error) = monitor
                 .repair
-                .check(&node.volume, cluster, role, applied)
+                .check(&node.volume, cluster, role, left_behind)
                 .await
         {
             tracing::warn!(error = format!("{error:#}"), "failed to check the data");
@@ -125,7 +128,7 @@ impl Monitor {
             None => self.client.insert(sql::local("postgres").await?),
         };
         let row = client
-            .query_typed_one(QUERY, &[(&USER, Type::NAME), (&DATABASE, Type::NAME)])
+            .query_typed_one(&QUERY, &[(&USER, Type::NAME)])
             .await?;
         let behind: Option<i64> = row.try_get(4)?;
         let timeline: Option<&str> = row.try_get(2)?;
@@ -169,13 +172,13 @@ impl Monitor {
     /// Returns whether the primary is ready for clients.
     async fn set_up(&mut self, node: &Node, reading: &Reading) -> bool {
         self.detached = None;
-        let is_replaced = self
+        let is_unusable = self
             .set_up
             .as_ref()
             .is_some_and(|stored| Some(stored.database) != reading.database);
-        self.replaced = is_replaced.then(|| self.replaced.unwrap_or_else(Instant::now));
+        self.unusable = is_unusable.then(|| self.unusable.unwrap_or_else(Instant::now));
         let is_due = self
-            .replaced
+            .unusable
             .is_some_and(|since| since.elapsed() > RESET_MAX);
         let attempt = async {
             let passwords = Passwords::read()?;

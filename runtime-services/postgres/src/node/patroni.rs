@@ -131,14 +131,9 @@ pub(super) async fn copy_log(log: ChildStderr) {
 }
 
 /// Asks Patroni to replace the data by a copy of the primary's. It refuses on the primary, without
-/// one, and while it makes a copy or starts PostgreSQL. Returns whether it has agreed.
-pub(super) async fn copy_again() -> bool {
-    let answer = ask("/reinitialize", Some(json!({}))).await;
-    match &answer {
-        Ok(_) => tracing::warn!("the standby cannot follow the primary, and is copied again"),
-        Err(error) => tracing::debug!(error = format!("{error:#}"), "Patroni makes no new copy"),
-    }
-    answer.is_ok()
+/// one, and while it makes a copy or starts PostgreSQL.
+pub(super) async fn copy_again() -> Result<()> {
+    ask("/reinitialize", Some(json!({}))).await.map(drop)
 }
 
 /// With a body, the request is a command.

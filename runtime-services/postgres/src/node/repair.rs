@@ -49,6 +49,8 @@ struct Stall {
     trouble: Trouble,
     position: Position,
     since: Instant,
+    /// Whether the log has a refusal of Patroni. It refuses for as long as a copy takes.
+    was_refused: bool,
 }
 
 #[derive(Default)]
@@ -58,13 +60,13 @@ pub(super) struct Repair {
 }
 
 impl Repair {
-    /// `applied`: position up to which a running standby has applied the log.
+    /// `left_behind`: up to where a standby has applied the log, if it gets no changes although a primary answers.
     pub(super) async fn check(
         &mut self,
         volume: &Volume,
         cluster: &Patroni,
         role: Role,
-        applied: Option<Position>,
+        left_behind: Option<Position>,
     ) -> Result<()> {
         if matches!(role, Role::Primary | Role::Standby) {
             // A working node needs no check, and the first one comes an interval after it has stopped working.
@@ -78,16 +80,30 @@ impl Repair {
         }
         self.checked_at = Some(Instant::now());
         let found = if role == Role::Detached {
-            Some((Trouble::Detached, applied.unwrap_or_default()))
+            left_behind.map(|position| (Trouble::Detached, position))
         } else {
-            trouble_of_data(volume).await?
+            match trouble_of_data(volume).await? {
+                Some(trouble) if copies::primary_answers(cluster).await => Some(trouble),
+                _ => None,
+            }
         };
-        let has_primary = found.is_some() && copies::primary_answers(cluster).await;
-        let is_due = self.record(found.filter(|_| has_primary), Instant::now());
-        if is_due && patroni::copy_again().await {
-            self.stall = None;
+        if self.record(found, Instant::now()) {
+            self.copy_again().await;
         }
         Ok(())
+    }
+
+    async fn copy_again(&mut self) {
+        let Err(error) = patroni::copy_again().await else {
+            tracing::warn!("the standby cannot follow the primary, and is copied again");
+            self.stall = None;
+            return;
+        };
+        if let Some(stall) = self.stall.as_mut().filter(|stall| !stall.was_refused) {
+            stall.was_refused = true;
+            let error = format!("{error:#}");
+            tracing::info!(error, "Patroni makes no new copy now; asking again");
+        }
     }
 
     /// Returns whether the node has stood still for too long. A server that fails and starts again replays
@@ -99,6 +115,7 @@ impl Repair {
                 trouble,
                 position,
                 since: now,
+                was_refused: false,
             },
         });
         self.stall

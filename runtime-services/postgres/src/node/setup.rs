@@ -121,6 +121,40 @@ pub(super) async fn run(node: &Node, client: &Client, passwords: Passwords) -> R
     })
 }
 
+/// The ways in which the owner can close the clients' database: a condition of [`find_database`], and the
+/// statement that opens it again.
+fn closings() -> [(&'static str, String); 3] {
+    [
+        (
+            "not datallowconn",
+            format!("alter database {DATABASE} allow_connections true"),
+        ),
+        (
+            "datconnlimit = 0",
+            format!("alter database {DATABASE} connection limit -1"),
+        ),
+        (
+            "not has_database_privilege(pg_roles.oid, pg_database.oid, 'connect')",
+            format!("grant connect on database {DATABASE} to {USER}"),
+        ),
+    ]
+}
+
+/// A query for the identifier of the clients' database. It has no row if the database or its owner is missing, or
+/// if the condition is false.
+fn find_database(condition: &str) -> String {
+    format!(
+        "select pg_database.oid from pg_database, pg_roles
+        where datname = '{DATABASE}' and rolname = '{USER}' and {condition}"
+    )
+}
+
+/// The same for a database that admits its clients.
+pub(super) fn find_open_database() -> String {
+    let is_closed = closings().map(|(condition, _)| condition).join(" or ");
+    find_database(&format!("not ({is_closed})"))
+}
+
 /// Creates the clients' database with the declared locale, and returns its identifier. An existing one keeps its
 /// own locale, and is opened if its owner has closed it: nobody could connect to take that back.
 async fn database(node: &Node, client: &Client) -> Result<u32> {
@@ -128,8 +162,7 @@ async fn database(node: &Node, client: &Client) -> Result<u32> {
     let find = format!(
         "select datctype, case when datlocprovider = 'i' then datlocale end, (
             select split_part(setting, '=', 2) from pg_db_role_setting, unnest(setconfig) as setting
-            where setdatabase = pg_database.oid and setrole = 0 and starts_with(setting, '{TEXT_SEARCH}=')), oid,
-            not datallowconn, datconnlimit = 0, not has_database_privilege('{USER}', oid, 'connect')
+            where setdatabase = pg_database.oid and setrole = 0 and starts_with(setting, '{TEXT_SEARCH}=')), oid
         from pg_database where datname = '{DATABASE}'"
     );
     let found = if let Some(existing) = client.query_typed(&find, &[]).await?.pop() {
@@ -139,15 +172,9 @@ async fn database(node: &Node, client: &Client) -> Result<u32> {
         client.batch_execute(&locale.create_database()).await?;
         client.query_typed_one(&find, &[]).await?
     };
-    for (column, statement) in [
-        (
-            4,
-            format!("alter database {DATABASE} allow_connections true"),
-        ),
-        (5, format!("alter database {DATABASE} connection limit -1")),
-        (6, format!("grant connect on database {DATABASE} to {USER}")),
-    ] {
-        if found.try_get(column)? {
+    for (is_closed, statement) in closings() {
+        let find = find_database(is_closed);
+        if !client.query_typed(&find, &[]).await?.is_empty() {
             client.batch_execute(&statement).await?;
             tracing::warn!(statement, "opened the database, which a client had closed");
         }
