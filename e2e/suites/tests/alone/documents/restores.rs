@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::DeleteParams;
 use orlop_crds::{
-    Restore,
+    DatabaseTier, Restore,
     database_tier::RestoreStep,
     restore::RestorePhase::{Failed, Refused, Succeeded},
 };
@@ -282,10 +282,17 @@ async fn delete_while_loading(database: &Database, restore: &str) -> Result<()> 
     delete(database).await
 }
 
-/// Deletes the DatabaseTier, which its application creates again at once.
+/// Deletes the DatabaseTier, and waits until its application has created it again.
 async fn delete(database: &Database) -> Result<()> {
-    let command = format!("delete databasetier {DATABASE} --wait=false");
-    database.namespace.kubectl(&command).await.map(drop)
+    let tiers = database.namespace.api::<DatabaseTier>();
+    let deleted = tiers.get(DATABASE).await?.metadata.uid;
+    tiers.delete(DATABASE, &DeleteParams::default()).await?;
+    eventually(WAIT_MAX, "a new DatabaseTier exists", async || {
+        let present = tiers.get(DATABASE).await?.metadata.uid;
+        ensure!(present != deleted, "the old one is still there");
+        Ok(())
+    })
+    .await
 }
 
 /// Kills the primary, and returns a time at which its successor has worked for a while.

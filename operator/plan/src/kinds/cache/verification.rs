@@ -107,16 +107,12 @@ fn start_empty(cluster: &ClusterView<'_>, shard: u16) -> Result<(), Pending> {
     };
     let is_empty = |other: &u16| *other != shard && cluster.owner(*other) == SlotOwner::Unassigned;
     let others: Vec<_> = (0..cluster.size.shards).filter(is_empty).collect();
-    let lost_owners = |node: &LiveNode<'_>| {
-        node.owners()
-            .filter(|(id, _)| cluster.by_id(id).is_none())
-            .count()
+    let lost_owners = |node| {
+        let owners = LiveNode::owners(node).map(|(id, _)| id);
+        owners.filter(|id| cluster.by_id(id).is_none())
     };
-    if cluster
-        .live
-        .iter()
-        .any(|node| lost_owners(node) > others.len() + 1)
-    {
+    let mut counts = cluster.live.iter().map(|node| lost_owners(node).count());
+    if counts.any(|lost| lost > others.len() + 1) {
         return Err(CacheCause::OwnersMissing.into());
     }
     // An empty shard has no epoch. A hash of the identity of its node differs after each loss.
@@ -132,12 +128,9 @@ fn start_empty(cluster: &ClusterView<'_>, shard: u16) -> Result<(), Pending> {
         }
         .into());
     }
-    let owners = cluster
-        .live
-        .iter()
-        .flat_map(|node| node.owners().map(move |(id, _)| (node, id)));
-    let lost = owners.filter(|(_, id)| cluster.by_id(id).is_none());
-    let forget = lost.map(|(node, id)| command(node, Command::Forget(id.clone())));
+    let forget = cluster.live.iter().flat_map(|node| {
+        lost_owners(node).map(move |id| command(node, Command::Forget(id.clone())))
+    });
     act(forget.collect(), CacheCause::RemovingLostNodes)?;
     let slots = cluster.unclaimed_slots();
     if cluster.known_slots().others() != slots {

@@ -361,22 +361,49 @@ fn the_volume_of_a_removed_member_is_neither_needed_nor_enough_for_an_undo() {
     }
 }
 
+/// A database that was deleted and applied again while its Job loaded a backup.
+fn deleted_while_loading() -> Restores {
+    let mut model = Restores::of(Shards::plain());
+    model.outcome = None;
+    model.add("back", None, &json!({}));
+    assert_eq!(model.settle(), "set aside, initiate rs0, load");
+
+    let simulation = &mut model.all.simulation;
+    simulation.tier.status = None;
+    simulation.observed.pods.clear();
+    simulation
+        .observed
+        .children
+        .retain(|child| child.kind() == Kind::Secret);
+    model
+}
+
+#[test]
+fn a_damaged_record_of_an_unfinished_restore_starts_no_node_and_names_its_fix() {
+    let mut model = deleted_while_loading();
+    for child in &mut model.all.simulation.observed.children {
+        let Object::Secret(secret) = child else {
+            continue;
+        };
+        let annotations = secret.metadata.annotations.get_or_insert_default();
+        if let Some(copy) = annotations.get_mut("orlop.dev/unfinished-restore") {
+            copy.pop();
+        }
+    }
+    assert_eq!(model.settle(), "");
+    assert_eq!(model.all.simulation.observed.pods, []);
+    model.all.reports(
+        Reason::RestoreFailed,
+        "kubectl annotate secret hold-mongo-keys orlop.dev/unfinished-restore-",
+    );
+}
+
 #[test]
 fn a_database_that_was_deleted_during_a_restore_never_serves_half_of_the_backup() {
     for keeps_restore in [true, false] {
-        let mut model = Restores::of(Shards::plain());
-        model.outcome = None;
-        model.add("back", None, &json!({}));
-        assert_eq!(model.settle(), "set aside, initiate rs0, load");
-
-        let simulation = &mut model.all.simulation;
-        simulation.tier.status = None;
-        simulation.observed.pods.clear();
-        simulation
-            .observed
-            .children
-            .retain(|child| child.kind() == Kind::Secret);
-        simulation.observed.restores.retain(|_| keeps_restore);
+        let mut model = deleted_while_loading();
+        let restores = &mut model.all.simulation.observed.restores;
+        restores.retain(|_| keeps_restore);
         // The next Job loads the backup from its start.
         model
             .all

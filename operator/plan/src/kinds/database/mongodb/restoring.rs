@@ -23,7 +23,8 @@ use serde_json::json;
 use super::{
     Pass, ValidatedMongoDb, backups,
     files::{self, Tasks},
-    interrupted, layout,
+    interrupted::Unfinished,
+    layout,
 };
 use crate::{
     Kind, Object, ObjectName, Observed,
@@ -46,8 +47,8 @@ pub(super) enum Stage<'a> {
     Serving,
     /// A new database waits for its Restore, so that no client sees it empty.
     Held(&'a Restore),
-    /// The database has found an [`interrupted`] restore, and records it first.
-    Interrupted,
+    /// The database has found an interrupted restore, and records it first.
+    Interrupted(Unfinished<'a>),
     Restoring(&'a RestoreRecord),
 }
 
@@ -61,8 +62,8 @@ impl<'a> Stage<'a> {
         {
             return Self::Restoring(record);
         }
-        if interrupted::find(mongodb, observed).is_some() {
-            return Self::Interrupted;
+        if let Some(unfinished) = Unfinished::find(mongodb, observed) {
+            return Self::Interrupted(unfinished);
         }
         let is_new =
             mongodb.recorded.primary.is_none() && !nodes(observed).any(pod_status::is_ready);
@@ -74,7 +75,7 @@ impl<'a> Stage<'a> {
     pub(super) const fn step(self) -> Option<RestoreStep> {
         match self {
             Self::Restoring(record) => Some(record.step),
-            Self::Serving | Self::Held(_) | Self::Interrupted => None,
+            Self::Serving | Self::Held(_) | Self::Interrupted(_) => None,
         }
     }
 
@@ -172,9 +173,10 @@ pub(super) fn advance(pass: &Pass<'_>, stage: Stage<'_>, is_settled: bool) -> Pr
             !claims.all(|claim| files::is_replaced(claim, data, pass.observed))
         });
         progress.discard(pass);
-        interrupted::find(pass.mongodb, pass.observed)
-            .or_else(|| begin(pass, &progress.old_data))
-            .or_else(|| recorded.restore.clone())
+        match stage {
+            Stage::Interrupted(unfinished) => unfinished.record(),
+            _ => begin(pass, &progress.old_data).or_else(|| recorded.restore.clone()),
+        }
     };
     // The log of a failed Job stays as long as its Restore.
     let failed = record
@@ -189,10 +191,7 @@ pub(super) fn cause(pass: &Pass<'_>, stage: Stage<'_>) -> Option<RootCause> {
     let record = match stage {
         Stage::Serving => return None,
         Stage::Held(restore) => return Some(restores::held(pass.tier(), restore)),
-        Stage::Interrupted => {
-            let detail = "the volumes are from an unfinished restore, which goes on";
-            return Some(pass.tier().cause(Reason::Restoring, detail));
-        }
+        Stage::Interrupted(unfinished) => return Some(unfinished.cause(pass.tier())),
         Stage::Restoring(record) => record,
     };
     let step = match record.step {
