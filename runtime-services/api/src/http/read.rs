@@ -74,14 +74,8 @@ impl Api {
             rows,
             returns: Returns::Count,
         }];
-        let body = Bytes::from(format!(
-            "{{\"count\":{}}}",
-            self.store.all(&reads).await?.concat()
-        ));
-        let response = response::read(&call.head.headers, &etag::of_bytes(&body), body);
-        self.add_keys(response, |keys| {
-            keys.of_response(access.model, &reads[0].rows, None, None)
-        })
+        let count = self.store.all(&reads).await?.concat();
+        self.summary(call, &reads[0], format!("{{\"count\":{count}}}"))
     }
 
     pub(super) async fn groups(&self, entity: EntityId, call: &Call) -> Result<Response, Problem> {
@@ -107,10 +101,16 @@ impl Api {
             });
             json!({"key": key, "count": count, "sum": sum})
         });
-        let body = Bytes::from(json!({"items": items.collect::<Json>()}).to_string());
+        let body = json!({"items": items.collect::<Json>()});
+        self.summary(call, &reads[0], body.to_string())
+    }
+
+    /// The response with figures about the rows of a read. A write of any of them outdates it.
+    fn summary(&self, call: &Call, read: &Read, body: String) -> Result<Response, Problem> {
+        let body = Bytes::from(body);
         let response = response::read(&call.head.headers, &etag::of_bytes(&body), body);
         self.add_keys(response, |keys| {
-            keys.of_response(access.model, &reads[0].rows, None, None)
+            keys.of_response(self.access(call).model, &read.rows, None, None)
         })
     }
 

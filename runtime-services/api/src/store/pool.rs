@@ -31,8 +31,8 @@ const KEEPALIVE_RETRIES: u32 = 3;
 /// Idle time after which a connection is checked before a request uses it. Under load, connections
 /// are never idle that long, so the check costs nothing.
 const CHECK_IDLE: Duration = Duration::from_secs(1);
-/// Time for that check, which is one round trip.
-const CHECK: Duration = Duration::from_millis(300);
+/// Time for that check. It is one round trip, but a busy server must not lose its connections by it.
+const CHECK: Duration = Duration::from_secs(1);
 /// Maximum time that a statement waits for a row that another transaction has locked.
 const LOCK_MILLIS: u32 = 3_000;
 /// Time after which the server ends a transaction whose process is stuck.

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use deadpool_postgres::{Client, Pool};
+use deadpool_postgres::{Client, Pool, PoolError, TimeoutType};
 use orlop_contract::api::ApiLimits;
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -56,6 +56,10 @@ impl Primary {
 
     /// Runs `attempt`, and repeats it on another connection while it fails with
     /// [`StoreError::Disconnected`]. No attempt begins after `deadline`, but one may end after it.
+    ///
+    /// An overloaded server can need seconds for a login, and one that is given up has only added to its
+    /// load. So a request doubles the time for its login whenever that was too short, and a failed login
+    /// leaves the open connections alone.
     pub(super) async fn repeat<T, F>(
         &self,
         deadline: Instant,
@@ -66,10 +70,21 @@ impl Primary {
     {
         // The first repetition needs no pause: often only the connection was lost.
         let mut pause = Duration::ZERO;
+        let mut timeouts = self.pool.timeouts();
         loop {
-            let result = match timeout_at(deadline, self.pool.get()).await {
-                Ok(Ok(client)) => attempt(client).await,
-                Ok(Err(error)) => Err(error.into()),
+            let result = match timeout_at(deadline, self.pool.timeout_get(&timeouts)).await {
+                Ok(Ok(client)) => attempt(client).await.inspect_err(|error| {
+                    // What has ended one connection usually affects all.
+                    if matches!(error, StoreError::Disconnected(_)) {
+                        pool::close_idle(&self.pool);
+                    }
+                }),
+                Ok(Err(error)) => {
+                    if matches!(error, PoolError::Timeout(TimeoutType::Create)) {
+                        timeouts.create = timeouts.create.map(|time| time * 2);
+                    }
+                    Err(error.into())
+                }
                 Err(elapsed) => Err(StoreError::Disconnected(Box::new(elapsed))),
             };
             let error = match result {
@@ -80,8 +95,6 @@ impl Primary {
                     return answered;
                 }
             };
-            // A failure usually affects all connections.
-            pool::close_idle(&self.pool);
             if self.record_failure(&error) >= WAIT_MAX || Instant::now() + pause >= deadline {
                 return Err(error);
             }

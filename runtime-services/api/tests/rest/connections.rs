@@ -13,6 +13,10 @@ use crate::{
 
 /// Number of connections in the pool of the requests.
 const CONNECTIONS: i64 = 10;
+/// Ends the connections of the API when it is counted. `and` does not guarantee the order, and the function must not
+/// end the connection of the test.
+const TERMINATE: &str = "pg_stat_activity where case when application_name = 'orlop-api' \
+                         then pg_terminate_backend(pid) else false end";
 
 /// Creates as many objects at the same time as the pool has connections, so that all are opened.
 async fn use_all_connections(api: Client) {
@@ -55,11 +59,22 @@ async fn requests_succeed_after_the_server_has_closed_all_connections() {
     let admin = database(&postgres).await;
     for _ in 0..5 {
         use_all_connections(server.api).await;
-        // `and` does not guarantee the order, and the function must not end this connection.
-        let terminate = "pg_stat_activity where case when application_name = 'orlop-api' \
-                         then pg_terminate_backend(pid) else false end";
-        assert!(count(&admin, terminate).await > 0);
+        assert!(count(&admin, TERMINATE).await > 0);
         use_all_connections(server.api).await;
         server.api.get("/api/warehouses").await.expect(200);
     }
+}
+
+/// As for the new pods of a release on a busy server. The first attempt of a request gives a login two seconds.
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn requests_succeed_although_each_login_takes_seconds() {
+    let postgres = Postgres::start().await;
+    let proxy = Proxy::open(postgres.address()).await;
+    let url = Postgres::url_through(&proxy);
+    let server = TestServer::start_with(&url, None, config(types())).await;
+    server.until_ready().await;
+    proxy.delay_logins(Duration::from_millis(2100));
+    assert!(count(&database(&postgres).await, TERMINATE).await > 0);
+    use_all_connections(server.api).await;
 }

@@ -7,6 +7,7 @@ use std::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
+    time::Duration,
 };
 
 use tokio::{
@@ -35,6 +36,8 @@ struct State {
     frozen: u64,
     /// Requests wait in the proxy. Responses are still transferred.
     holds_requests: bool,
+    /// Time that a new connection waits before it reaches the server.
+    login_delay: Duration,
     /// Bytes that each client gets when they change.
     notice: &'static [u8],
 }
@@ -78,6 +81,11 @@ impl Proxy {
         self.state.send_modify(|state| state.frozen = connections);
     }
 
+    /// Makes new connections slow, as on a server that is overloaded.
+    pub(crate) fn delay_logins(&self, delay: Duration) {
+        self.state.send_modify(|state| state.login_delay = delay);
+    }
+
     /// Holds back requests or releases them, and sends a new `notice` to each client.
     pub(crate) fn hold_requests(&self, holds: bool, notice: &'static [u8]) {
         self.state.send_modify(|state| {
@@ -88,8 +96,12 @@ impl Proxy {
 }
 
 async fn connect(client: TcpStream, server: String, number: u64, state: watch::Receiver<State>) {
-    if state.borrow().is_closed {
+    let at_start = *state.borrow();
+    if at_start.is_closed {
         return;
+    }
+    if !at_start.login_delay.is_zero() {
+        tokio::time::sleep(at_start.login_delay).await;
     }
     // The client sees a closed connection if the server is not available.
     let Ok(server) = TcpStream::connect(server).await else {
