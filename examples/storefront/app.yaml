@@ -19,7 +19,10 @@ spec:
         resources: { requests: { cpu: 300m }, limits: { memory: 1Gi } }
       backup: {}
     - name: documents # reviews
-      mongodb: { storage: 2Gi }
+      mongodb:
+        storage: 2Gi
+        # A primary that gets no processor for three seconds is replaced.
+        resources: { requests: { cpu: 200m }, limits: { memory: 1Gi } }
       backup: {}
 
   caches:
@@ -195,7 +198,9 @@ spec:
       port: 3000
       uses: [{ name: db }, { name: cache }]
       probes: *probes
-      resources: *small
+      resources:
+        requests: { cpu: 30m, memory: 96Mi }
+        limits: { memory: 256Mi }
       release:
         migrate: { command: [python3, -m, recommendations.migrate] }
 
