@@ -36,9 +36,12 @@ use crate::{delivery, go, images, misuse, soak, up, workspace};
 pub(crate) const AT_ONCE: usize = 8;
 /// For a program whose tests only compute. It may get no processor time until the live tests have ended.
 const COMPUTING_LIMIT: Duration = Duration::from_mins(40);
-/// Start of the names of the tests that measure times. They run last, because the kernel gives even a test with the
-/// lowest priority whole time slices, which made 5 % of the operator's passes take more than 50 ms.
-const MEASURING: &str = "alone::many_applications::";
+
+/// Tests that measure times run last, because the kernel gives even a test with the lowest priority whole time
+/// slices, which made 5 % of the operator's passes take more than 50 ms.
+fn measures(job: &Job) -> bool {
+    job.name().starts_with("alone::many_applications::")
+}
 
 #[derive(clap::Args)]
 pub(crate) struct Args {
@@ -152,7 +155,7 @@ impl Run<'_> {
                 outcomes.unwrap_or_else(|_| bail!("a thread has panicked"))
             });
         });
-        report.tests(stages, "tests that measure", || self.one_by_one(true));
+        report.tests(stages, "tests that measure", || self.one_by_one(measures));
         report.repeat(stages, &self.pool, Priority::Shared);
         if report.outcomes().is_empty() {
             report.step(stages, "selection", || -> anyhow::Result<()> {
@@ -178,13 +181,15 @@ impl Run<'_> {
                 },
             )
         });
-        report.tests(stages, "tests one by one", || self.one_by_one(false));
+        report.tests(stages, "tests one by one", || {
+            self.one_by_one(|job| !measures(job))
+        });
     }
 
-    /// Runs those tests that need the whole cluster which measure, or all others.
-    fn one_by_one(&self, measures: bool) -> Group {
+    /// Runs some of the tests that need the whole cluster.
+    fn one_by_one(&self, is_selected: fn(&Job) -> bool) -> Group {
         let mut jobs = self.jobs(Needs::WholeCluster)?;
-        jobs.retain(|job| job.name().starts_with(MEASURING) == measures);
+        jobs.retain(is_selected);
         self.pool.run(with_kubeconfig(jobs), 1)
     }
 
