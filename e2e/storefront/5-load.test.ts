@@ -1,6 +1,10 @@
 // Requests at a fixed rate, while the shop is released, loses its primary and has a node drained.
 // These disturbances are spread evenly over the run, whose duration is `ORLOP_STOREFRONT_MINUTES`, 30 by default.
 // No request is repeated, and one without an answer after 15 s has failed.
+//
+// The shop, Kubernetes and the customers share one machine, and a disturbance needs processors too. A shop that is
+// already full would only show the speed of that machine. So the customers first try twice their rate, and the run
+// has half of what they reach.
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -9,74 +13,112 @@ import { edgeAddress, figure, kubectl, primary, release, waitUntilReady } from '
 import { type Answer, Customer } from './customer';
 
 const MILLIS = Number(process.env.ORLOP_STOREFRONT_MINUTES ?? 30) * 60_000;
-/** Each customer sends one request a second, so this is also the rate. */
+/** Each customer sends at most one request a second, so this is also the highest rate. */
 const CUSTOMERS = Number(process.env.ORLOP_STOREFRONT_RATE ?? 100);
+/** Time for which the rate is tried. The same time before it lets Node.js compile the services. */
+const TRIAL_MILLIS = 40_000;
 
 interface Product {
   id: string;
   slug: string;
 }
 
+interface Shopper {
+  customer: Customer;
+  /** The orders that the shop has confirmed. */
+  orders: string[];
+}
+
 test('the shop answers during releases, a failover and a drain', async () => {
   test.setTimeout(MILLIS + 20 * 60_000);
   await waitUntilReady();
   const edge = await edgeAddress();
-  const customers: { customer: Customer; orders: string[] }[] = [];
+  const customers: Shopper[] = [];
   while (customers.length < CUSTOMERS)
     customers.push({ customer: await new Customer(edge, { keepAlive: true }).signUp(), orders: [] });
   const products = (await customers[0]?.customer.all<Product>('products')) ?? [];
 
-  let phase = '';
-  let isRunning = true;
-  /** For each request, the time from when it was due to its answer. */
-  const millis: number[] = [];
-  const failures = new Map<string, number>();
-  const failed = () => [...failures.values()].reduce((sum, count) => sum + count, 0);
-  // A customer who has waited for an answer catches up.
-  const shop = async ({ customer, orders }: (typeof customers)[number], index: number) => {
-    let due = Date.now() + (index * 1000) / CUSTOMERS;
-    for (let round = index; isRunning; round++) {
-      for (const [name, send] of visit(customer, products, round, orders)) {
-        await pause(Math.max(0, due - Date.now()));
-        const answer = await send();
-        millis.push(Date.now() - due);
-        due += 1000;
-        const failure = `${phase}: ${name}: ${answer.status} ${answer.body.replace(/[0-9a-f]{32}/, '').slice(0, 120)}`;
-        if (!succeeded(answer)) failures.set(failure, (failures.get(failure) ?? 0) + 1);
-        if (!isRunning) return;
-      }
-    }
-  };
-  const began = Date.now();
-  const disturb = async () => {
-    const phases = Object.entries(PHASES);
-    for (const [index, [name, disturbance]] of phases.entries()) {
-      const [failedBefore, sentBefore] = [failed(), millis.length];
-      phase = name;
-      await disturbance();
-      await waitUntilReady();
-      await pause(Math.max(0, began + (MILLIS * (index + 1)) / phases.length - Date.now()));
-      const ofPhase = millis.slice(sentBefore);
-      const times = `p50 ${percentile(ofPhase, 50)} ms, p99 ${percentile(ofPhase, 99)} ms`;
-      console.log(`${name}: ${failed() - failedBefore} of ${ofPhase.length} requests have failed, ${times}`);
-    }
-  };
-  await Promise.all([...customers.map(shop), disturb().finally(() => (isRunning = false))]);
+  const under = (rate: number, work: (load: Load) => Promise<void>) =>
+    new Load(products).run(customers, rate, work);
+  await under(2 * CUSTOMERS, () => pause(TRIAL_MILLIS));
+  const reached = (await under(2 * CUSTOMERS, () => pause(TRIAL_MILLIS))).rate;
+  figure('load.trial', reached.toFixed(1), `of ${2 * CUSTOMERS} requests/s`);
+  const { millis, failures, failed, seconds, rate } = await under(reached / 2, disturb);
 
-  const seconds = (Date.now() - began) / 1000;
   console.log(failures);
   figure('load.duration', (seconds / 60).toFixed(1), 'min');
-  figure('load.rate', (millis.length / seconds).toFixed(1), 'requests/s');
-  figure('load.failed', `${failed()} of ${millis.length}`, 'requests');
-  figure('load.succeeded', (100 - (100 * failed()) / millis.length).toFixed(3), '%');
+  figure('load.rate', rate.toFixed(1), 'requests/s');
+  figure('load.failed', `${failed} of ${millis.length}`, 'requests');
+  figure('load.succeeded', (100 - (100 * failed) / millis.length).toFixed(3), '%');
   for (const rank of [50, 99]) figure(`load.p${rank}`, percentile(millis, rank), 'ms');
   for (const { customer, orders } of customers) {
     expect((await customer.refresh()).status).toBe(200);
     await customer.expectReceipts(orders);
   }
   // The target is 99.99 %. This is what the architecture asks for.
-  expect(failed() / millis.length).toBeLessThan(0.001);
+  expect(failed / millis.length).toBeLessThan(0.001);
 });
+
+/** The requests of all customers at one rate, and their results. */
+class Load {
+  phase = 'trial';
+  /** For each request, the time from when it was due to its answer. */
+  readonly millis: number[] = [];
+  readonly failures = new Map<string, number>();
+  failed = 0;
+  seconds = 0;
+  private isRunning = true;
+
+  constructor(private readonly products: Product[]) {}
+
+  get rate(): number {
+    return this.millis.length / this.seconds;
+  }
+
+  /** Sends requests until the work has ended. */
+  async run(shoppers: Shopper[], rate: number, work: (load: Load) => Promise<void>): Promise<this> {
+    const began = Date.now();
+    const interval = (1000 * shoppers.length) / rate;
+    const shopping = shoppers.map((shopper, index) =>
+      this.shop(shopper, index, began + (1000 * index) / rate, interval),
+    );
+    await Promise.all([...shopping, work(this).finally(() => (this.isRunning = false))]);
+    this.seconds = (Date.now() - began) / 1000;
+    return this;
+  }
+
+  /** A customer who has waited for an answer catches up. */
+  private async shop({ customer, orders }: Shopper, firstRound: number, due: number, interval: number) {
+    for (let round = firstRound; ; round++) {
+      for (const [name, send] of visit(customer, this.products, round, orders)) {
+        await pause(Math.max(0, due - Date.now()));
+        if (!this.isRunning) return;
+        const answer = await send();
+        this.millis.push(Math.round(Date.now() - due));
+        due += interval;
+        if (succeeded(answer)) continue;
+        const failure = `${this.phase}: ${name}: ${answer.status} ${answer.body.replace(/[0-9a-f]{32}/, '').slice(0, 120)}`;
+        this.failures.set(failure, (this.failures.get(failure) ?? 0) + 1);
+        this.failed++;
+      }
+    }
+  }
+}
+
+async function disturb(load: Load): Promise<void> {
+  const began = Date.now();
+  const phases = Object.entries(PHASES);
+  for (const [index, [name, disturbance]] of phases.entries()) {
+    const [failedBefore, sentBefore] = [load.failed, load.millis.length];
+    load.phase = name;
+    await disturbance();
+    await waitUntilReady();
+    await pause(Math.max(0, began + (MILLIS * (index + 1)) / phases.length - Date.now()));
+    const ofPhase = load.millis.slice(sentBefore);
+    const times = `p50 ${percentile(ofPhase, 50)} ms, p99 ${percentile(ofPhase, 99)} ms`;
+    console.log(`${name}: ${load.failed - failedBefore} of ${ofPhase.length} requests have failed, ${times}`);
+  }
+}
 
 const PHASES = {
   'no disturbance': () => Promise.resolve(),

@@ -27,7 +27,7 @@ export async function run(program: string, args: string[], cwd = ROOT): Promise<
 }
 
 export const kubectl = (...args: string[]) => run('cluster', ['kubectl', '-n', NAMESPACE, ...args]);
-export const orlop = (...args: string[]) => run(`${ROOT}/target/debug/orlop`, ['-n', NAMESPACE, ...args]);
+export const orlop = (...args: string[]) => run(`${process.env.ORLOP_CLI}`, ['-n', NAMESPACE, ...args]);
 export const zone = (fault: 'cut' | 'heal', number: string) =>
   run(`${ROOT}/target/debug/xtask`, ['zone', fault, number]);
 
