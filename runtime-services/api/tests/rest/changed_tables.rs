@@ -196,3 +196,30 @@ async fn a_unique_index_on_a_new_default_is_refused_before_the_rows_get_that_def
         2
     );
 }
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn rows_that_a_restore_brings_under_a_unique_default_get_the_column_and_can_be_corrected() {
+    let mut postgres = Postgres::start().await;
+    let text = json!({"name": "text", "type": "Text"});
+    let first = TestServer::ready(&postgres, None, notes(&json!([text]), &json!([]))).await;
+    for text in ["one", "two"] {
+        let note = json!({"text": text});
+        first.api.post("/api/notes", &note).await.expect(201);
+    }
+    let backup = postgres.backup();
+    execute(&postgres, "delete from note where text = 'two'").await;
+    let with_slug = notes(
+        &json!([text, {"name": "slug", "type": "Text", "default": "none"}]),
+        &json!([{"name": "slug", "fields": ["slug"], "kind": "Unique"}]),
+    );
+    let server = TestServer::ready(&postgres, None, with_slug.clone()).await;
+    first.end(&postgres, 1).await;
+
+    postgres.restore(&backup).await;
+    let error = server.error().await;
+    assert!(error.contains("have the same slug"), "{error}");
+    execute(&postgres, "update note set slug = text").await;
+    let restarted = TestServer::ready(&postgres, None, with_slug).await;
+    assert_eq!(restarted.api.all("/api/notes?limit=1").await.len(), 2);
+}
