@@ -155,7 +155,7 @@ spec:
       probes: &probes
         readiness: { httpGet: { path: /healthz }, timeoutSeconds: 10 }
       resources:
-        requests: { cpu: 150m, memory: 128Mi }
+        requests: { cpu: 80m, memory: 128Mi }
         limits: { memory: 512Mi }
       release:
         # The first pages of a new Next.js are slow, above all on a busy node.
@@ -172,7 +172,7 @@ spec:
       uses: [{ name: api }, { name: cache }]
       env: [{ name: CHECKOUT_PASSWORD, secretKeyRef: { name: storefront, key: checkout-password } }]
       probes: *probes
-      resources: &small
+      resources:
         requests: { cpu: 80m, memory: 96Mi }
         limits: { memory: 256Mi }
       routes: [{ name: cart, path: /api/cart }]
@@ -182,7 +182,10 @@ spec:
       port: 3000
       uses: [{ name: api }, { name: documents }]
       probes: *probes
-      resources: *small
+      # It gets more than half of all requests, and during a drain one pod answers them alone.
+      resources:
+        requests: { cpu: 180m, memory: 96Mi }
+        limits: { memory: 256Mi }
       routes:
         - { name: reviews, path: /api/reviews, rateLimit: { perMinute: 600 } }
         - {

@@ -1,7 +1,7 @@
 // A client for the REST routes of the API.
 
 import { setTimeout as pause } from 'node:timers/promises';
-import { HttpError, setting, span, traceparent } from 'service-kit';
+import { HttpError, log, setting, span, traceparent } from 'service-kit';
 
 /** The user with the role `checkout`, which the seed job creates. */
 export const CHECKOUT_EMAIL = 'checkout@shop.example';
@@ -9,8 +9,9 @@ export const CHECKOUT_EMAIL = 'checkout@shop.example';
 /** A pod that was lost with its machine gets requests for almost a minute, so another attempt goes elsewhere. */
 const ATTEMPTS = 4;
 const ATTEMPT_MILLIS = 4000;
-/** An access token is valid for ten minutes. */
-const TOKEN_MILLIS = 8 * 60_000;
+/** An access token is valid for ten minutes. A login can be slow, so the next one begins long before that. */
+const RENEWAL_MILLIS = 5 * 60_000;
+const TOKEN_MILLIS = 9 * 60_000;
 
 /** The fields that this service reads. It passes the others on to the browser. */
 export interface Product {
@@ -25,20 +26,30 @@ export type Api = <T>(path: string, body?: object, key?: string) => Promise<T>;
 export const anonymous: Api = (path, body) => call(path, body, {});
 
 export function signedInAs(email: string, password: string): Api {
+  let token = { text: '', askedAt: 0 };
   // Simultaneous calls share one login, because the hash of a password is expensive.
-  let login: { tokens: Promise<{ accessToken: string }>; until: number } | undefined;
-  const failed = (cause: unknown) => {
-    login = undefined;
-    // A refused login is the fault of this service, and must not look like one of its caller.
-    throw new Error(`${email} cannot sign in`, { cause });
+  let login: Promise<void> | undefined;
+  const signIn = async () => {
+    const askedAt = Date.now();
+    try {
+      const { accessToken } = await anonymous<{ accessToken: string }>('/auth/login', { email, password });
+      token = { text: accessToken, askedAt };
+    } catch (cause) {
+      // A refused login is the fault of this service, and must not look like one of its caller.
+      throw new Error(`${email} cannot sign in`, { cause });
+    } finally {
+      login = undefined;
+    }
   };
   return async (path, body, key) => {
-    if (!login || Date.now() > login.until) {
-      const tokens = anonymous<{ accessToken: string }>('/auth/login', { email, password }).catch(failed);
-      login = { tokens, until: Date.now() + TOKEN_MILLIS };
+    const age = Date.now() - token.askedAt;
+    if (age > RENEWAL_MILLIS && !login) {
+      login = signIn();
+      login.catch((error) => log('error', 'a login has failed', { cause: String(error.cause) }));
     }
+    if (age > TOKEN_MILLIS) await login;
     return call(path, body, {
-      authorization: `Bearer ${(await login.tokens).accessToken}`,
+      authorization: `Bearer ${token.text}`,
       ...(key && { 'idempotency-key': key }),
     });
   };
