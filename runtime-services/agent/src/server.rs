@@ -65,8 +65,6 @@ pub struct Content {
     pub until: Option<Timestamp>,
     /// `<namespace>/<name>` of the DatabaseTier that has made the backups.
     pub owner: Option<String>,
-    /// The highest timeline. Only PostgreSQL has timelines.
-    pub last_timeline: Option<u32>,
 }
 
 /// What decides whether a backup is due.
@@ -137,7 +135,6 @@ impl<E: Engine> Server<E> {
                 Ok((content, usage)) => {
                     status.backups = content.backups;
                     status.until = content.until;
-                    status.last_timeline = content.last_timeline.unwrap_or_default();
                     status.space = usage.map(Usage::space).unwrap_or_default();
                     // Only a comparison with the database can end this problem.
                     let earlier = status

@@ -97,7 +97,6 @@ impl Engine for Store {
             backups: catalogs.backups().map(Backup::info).collect(),
             until: reach.until,
             owner: catalogs.owner().map(str::to_owned),
-            last_timeline: Some(catalogs.last_timeline()),
         })
     }
 
@@ -119,9 +118,11 @@ impl Engine for Store {
         let reach = *server.engine.reach.lock().await;
         let probe = server.engine.probe.get().copied();
         let is_followed = probe.is_some() && reach.until >= probe;
-        server
-            .status
-            .send_modify(|status| status.awaits_backup = reach.has_gap || !is_followed);
+        let last_timeline = server.engine.catalogs.lock().await.last_timeline();
+        server.status.send_modify(|status| {
+            status.awaits_backup = reach.has_gap || !is_followed;
+            status.last_timeline = last_timeline;
+        });
         let Some(primary) = &primary(due.protected).await else {
             return Ok(false);
         };
