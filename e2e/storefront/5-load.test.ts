@@ -65,11 +65,14 @@ class Load {
   /** For each request, the time from when it was due to its answer. */
   readonly millis: number[] = [];
   readonly failures = new Map<string, number>();
-  failed = 0;
   seconds = 0;
   private isRunning = true;
 
   constructor(private readonly products: Product[]) {}
+
+  get failed(): number {
+    return [...this.failures.values()].reduce((sum, count) => sum + count, 0);
+  }
 
   get rate(): number {
     return this.millis.length / this.seconds;
@@ -99,7 +102,6 @@ class Load {
         if (succeeded(answer)) continue;
         const failure = `${this.phase}: ${name}: ${answer.status} ${answer.body.replace(/[0-9a-f]{32}/, '').slice(0, 120)}`;
         this.failures.set(failure, (this.failures.get(failure) ?? 0) + 1);
-        this.failed++;
       }
     }
   }

@@ -13,7 +13,7 @@ const NEWEST = 20;
 
 // By default, the driver waits without a limit for a free connection and for an answer.
 const client = new MongoClient(setting('MONGODB_URI'), {
-  // The default is 100. Each is a thread of MongoDB, so a slow primary would get slower until it is replaced.
+  // MongoDB has a thread for each connection. The default of 100 makes a slow primary miss its heartbeats.
   maxPoolSize: 5,
   connectTimeoutMS: 2000,
   serverSelectionTimeoutMS: 15_000,
