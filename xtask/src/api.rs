@@ -18,13 +18,12 @@ const LIMIT: Duration = Duration::from_hours(2);
 pub(crate) fn soak() -> Result<()> {
     packages::ensure(&[POSTGRES], Progress::new())?;
     let root = workspace::root();
-    let built = cargo::build(&root, &[("orlop-cli", "orlop")], Profile::Dev)?;
     let mut cargo = cargo::command(&root);
     // With `--package`, cargo would choose other features of dependencies and compile them again.
     cargo
         .args(["test", "--locked", "--workspace", "--test", "clients"])
-        .args(["--", "--test-threads=1"])
-        .env("ORLOP_CLI", cargo::program(&built, "orlop")?);
+        .args(["--", "--test-threads=1"]);
+    cargo::provide_cli(&root, &mut cargo)?;
     command::run_visibly(&mut cargo, LIMIT)
 }
 

@@ -116,6 +116,13 @@ pub(crate) fn build(
         .collect())
 }
 
+/// Builds the command line `orlop`, and names it in `ORLOP_CLI` for tests that cargo does not give its path.
+pub(crate) fn provide_cli(root: &Path, tests: &mut Command) -> Result<()> {
+    let built = build(root, &[("orlop-cli", "orlop")], Profile::Dev)?;
+    tests.env("ORLOP_CLI", program(&built, "orlop")?);
+    Ok(())
+}
+
 /// Installs what the C library of the Kafka runtime needs for its build.
 pub(crate) fn prepare_kafka() -> Result<()> {
     const NEEDED: [Package; 5] = [

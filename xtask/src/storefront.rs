@@ -35,9 +35,8 @@ pub(crate) fn soak(rows: &Rows) -> Result<()> {
     let manifest = std::fs::read_to_string(root.join(EXAMPLE).join("app.yaml"))?;
     // The shop and its load share this machine, and unoptimised programs would take most of it.
     up::with_images_of(&format!("{manifest} {NEXT_IMAGES}"), Profile::Release)?;
-    let built = cargo::build(root, &[("orlop-cli", "orlop")], Profile::Dev)?;
     let opentofu = delivery::opentofu(&layout, progress)?;
     let mut tests = shell(&root.join(TESTS), "npm ci; npx playwright test", progress)?;
-    tests.env("ORLOP_CLI", cargo::program(&built, "orlop")?);
+    cargo::provide_cli(root, &mut tests)?;
     rows.add_output(tests.env("ORLOP_OPENTOFU", opentofu), SOAK_LIMIT)
 }
