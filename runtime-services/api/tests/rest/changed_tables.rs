@@ -1,5 +1,6 @@
 //! Tables that change under a running API: by a restore, by hand, or by the migration of another revision.
 
+use orlop_contract::api::ApiConfig;
 use serde_json::{Value, json};
 
 use crate::{
@@ -8,7 +9,7 @@ use crate::{
     test_server::{TestServer, count, database, execute, open_config},
 };
 
-fn notes(fields: &Value, indexes: &Value) -> orlop_contract::api::ApiConfig {
+fn notes(fields: &Value, indexes: &Value) -> ApiConfig {
     open_config(json!([{"name": "Note", "fields": fields, "indexes": indexes}]))
 }
 
@@ -167,30 +168,34 @@ async fn a_revision_starts_again_while_the_next_one_builds_an_index() {
     next.until_ready().await;
 }
 
+/// A revision without a slug that has stored two notes.
+async fn with_two_notes(postgres: &Postgres) -> TestServer {
+    let fields = json!([{"name": "text", "type": "Text"}]);
+    let first = TestServer::ready(postgres, None, notes(&fields, &json!([]))).await;
+    for text in ["one", "two"] {
+        let note = json!({"text": text});
+        first.api.post("/api/notes", &note).await.expect(201);
+    }
+    first
+}
+
+/// The next revision, which adds a slug and a unique index.
+fn with_slug(default: &str, unique: &[&str]) -> ApiConfig {
+    notes(
+        &json!([{"name": "text", "type": "Text"}, {"name": "slug", "type": "Text", "default": default}]),
+        &json!([{"name": "slug", "fields": unique, "kind": "Unique"}]),
+    )
+}
+
 #[tokio::test]
 #[ignore = "needs postgresql"]
 async fn a_unique_index_on_a_new_default_is_refused_before_the_rows_get_that_default() {
     let postgres = Postgres::start().await;
-    let text = json!({"name": "text", "type": "Text"});
-    let first = TestServer::ready(&postgres, None, notes(&json!([text]), &json!([]))).await;
-    for text in ["one", "two"] {
-        first
-            .api
-            .post("/api/notes", &json!({"text": text}))
-            .await
-            .expect(201);
-    }
-    let with_slug = |default: &str, fields: Value| {
-        let slug = json!({"name": "slug", "type": "Text", "default": default});
-        notes(
-            &json!([text, slug]),
-            &json!([{"name": "slug", "fields": fields, "kind": "Unique"}]),
-        )
-    };
-    let refused = TestServer::start(&postgres, with_slug("wrong", json!(["slug"]))).await;
+    let _first = with_two_notes(&postgres).await;
+    let refused = TestServer::start(&postgres, with_slug("wrong", &["slug"])).await;
     let error = refused.error().await;
     assert!(error.contains("have the same default"), "{error}");
-    TestServer::ready(&postgres, None, with_slug("right", json!(["text", "slug"]))).await;
+    TestServer::ready(&postgres, None, with_slug("right", &["text", "slug"])).await;
     assert_eq!(
         count(&database(&postgres).await, "note where slug = 'right'").await,
         2
@@ -201,25 +206,16 @@ async fn a_unique_index_on_a_new_default_is_refused_before_the_rows_get_that_def
 #[ignore = "needs postgresql"]
 async fn rows_that_a_restore_brings_under_a_unique_default_get_the_column_and_can_be_corrected() {
     let mut postgres = Postgres::start().await;
-    let text = json!({"name": "text", "type": "Text"});
-    let first = TestServer::ready(&postgres, None, notes(&json!([text]), &json!([]))).await;
-    for text in ["one", "two"] {
-        let note = json!({"text": text});
-        first.api.post("/api/notes", &note).await.expect(201);
-    }
+    let first = with_two_notes(&postgres).await;
     let backup = postgres.backup();
     execute(&postgres, "delete from note where text = 'two'").await;
-    let with_slug = notes(
-        &json!([text, {"name": "slug", "type": "Text", "default": "none"}]),
-        &json!([{"name": "slug", "fields": ["slug"], "kind": "Unique"}]),
-    );
-    let server = TestServer::ready(&postgres, None, with_slug.clone()).await;
+    let server = TestServer::ready(&postgres, None, with_slug("none", &["slug"])).await;
     first.end(&postgres, 1).await;
 
     postgres.restore(&backup).await;
     let error = server.error().await;
     assert!(error.contains("have the same slug"), "{error}");
     execute(&postgres, "update note set slug = text").await;
-    let restarted = TestServer::ready(&postgres, None, with_slug).await;
+    let restarted = TestServer::ready(&postgres, None, with_slug("none", &["slug"])).await;
     assert_eq!(restarted.api.all("/api/notes?limit=1").await.len(), 2);
 }

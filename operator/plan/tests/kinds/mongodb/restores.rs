@@ -378,24 +378,38 @@ fn deleted_while_loading() -> Restores {
     model
 }
 
-#[test]
-fn a_damaged_record_of_an_unfinished_restore_starts_no_node_and_names_its_fix() {
-    let mut model = deleted_while_loading();
-    for child in &mut model.all.simulation.observed.children {
-        let Object::Secret(secret) = child else {
-            continue;
-        };
-        let annotations = secret.metadata.annotations.get_or_insert_default();
-        if let Some(copy) = annotations.get_mut("orlop.dev/unfinished-restore") {
-            copy.pop();
+fn annotations_of_keys(model: &mut Restores) -> &mut BTreeMap<String, String> {
+    let mut children = model.all.simulation.observed.children.iter_mut();
+    let keys = children.find_map(|child| match child {
+        Object::Secret(secret) if secret.metadata.name.as_deref() == Some("hold-mongo-keys") => {
+            secret.metadata.annotations.as_mut()
         }
-    }
+        _ => None,
+    });
+    keys.unwrap()
+}
+
+#[test]
+fn a_damaged_record_of_an_unfinished_restore_starts_no_node_until_its_fix_is_run() {
+    const RECORD: &str = "orlop.dev/unfinished-restore";
+    let mut model = deleted_while_loading();
+    model.all.simulation.observed.restores.clear();
+    let annotations = annotations_of_keys(&mut model);
+    annotations.get_mut(RECORD).unwrap().pop();
     assert_eq!(model.settle(), "");
     assert_eq!(model.all.simulation.observed.pods, []);
     model.all.reports(
         Reason::RestoreFailed,
-        "kubectl annotate secret hold-mongo-keys orlop.dev/unfinished-restore-",
+        &format!("kubectl annotate secret hold-mongo-keys {RECORD}-"),
     );
+
+    annotations_of_keys(&mut model).remove(RECORD);
+    model.settle();
+    assert_ne!(model.all.simulation.observed.pods, []);
+    model.add("again", None, &json!({}));
+    model.outcome = Some("Complete");
+    assert!(model.settle().contains("load"));
+    model.serves(true);
 }
 
 #[test]
