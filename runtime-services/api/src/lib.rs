@@ -30,3 +30,4 @@ mod value;
 mod writes;
 
 pub use service::Service;
+pub use store::Pool;

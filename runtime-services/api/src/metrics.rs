@@ -3,7 +3,6 @@
 use std::{fmt, time::Duration};
 
 use axum::http::{Method, StatusCode};
-use deadpool_postgres::Pool;
 use prometheus_client::{
     collector::Collector,
     encoding::{DescriptorEncoder, EncodeLabelSet, EncodeMetric as _},
@@ -13,6 +12,8 @@ use prometheus_client::{
     },
     registry::{Registry, Unit},
 };
+
+use crate::store::Pool;
 
 /// Upper limits in seconds, from a cache hit to the timeout of a request.
 const BUCKETS: [f64; 10] = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.5, 2.5, 10.0];

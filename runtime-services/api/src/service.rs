@@ -9,7 +9,6 @@ use std::{
 };
 
 use anyhow::Context as _;
-use deadpool_postgres::Pool;
 use orlop_contract::api;
 use orlop_telemetry::{Health, Server, build, process};
 use prometheus_client::registry::Registry;
@@ -28,7 +27,7 @@ use crate::{
     limits::Limiter,
     metrics::Metrics,
     sql::schema::Schema,
-    store::{MigrateError, Servers, Store, Tables, Watch, idempotency, pool},
+    store::{MigrateError, Pool, Servers, Store, Tables, Watch, idempotency, pool},
     writes::Writes,
 };
 

@@ -74,10 +74,9 @@ mod status;
 
 use std::{sync::Arc, time::Duration};
 
-use deadpool_postgres::Pool;
 use tokio_util::sync::CancellationToken;
 
-use crate::request::etag;
+use crate::{request::etag, store::Pool};
 use connection::CallError;
 pub(crate) use connection::Connection;
 use load::{Load, Loads};

@@ -3,7 +3,6 @@
 
 use std::{sync::Arc, time::Duration};
 
-use deadpool_postgres::Pool;
 use thiserror::Error;
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;
@@ -15,7 +14,7 @@ use super::{
     script::Script,
     status::{self, LEASE_WAIT},
 };
-use crate::store::pool;
+use crate::store::Pool;
 
 /// Interval of the checks. There are four in the time of a lease, so that one failure does not end
 /// it.
@@ -51,7 +50,7 @@ pub(super) async fn run(
         shared.metrics.enabled.set(i64::from(is_enabled));
         if let Err(MonitorError::Database(_)) = result {
             // The server may have become read-only.
-            pool::close_idle(&database);
+            database.close_idle();
         }
         match result {
             Ok(()) => is_failing = false,

@@ -2,13 +2,13 @@
 
 use std::{sync::Arc, time::Duration};
 
-use deadpool_postgres::{Pool, PoolError};
+use deadpool_postgres::PoolError;
 use thiserror::Error;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::{Endpoint, Keys, Metrics, Queue, endpoint, queue};
-use crate::store::pool;
+use crate::store::Pool;
 
 /// Interval for second purges, and for the keys of a process that has ended.
 const POLL: Duration = Duration::from_secs(1);
@@ -83,7 +83,7 @@ impl Purger {
             let result = self.send().await;
             if let Err(PurgeError::Database(_)) = result {
                 // The server may have become read-only.
-                pool::close_idle(&self.database);
+                self.database.close_idle();
             }
             let pause = match &result {
                 Ok(Sent::Nothing) => POLL,

@@ -1,6 +1,6 @@
 //! Database session of a relay. It holds the lock of the outbox, reads messages and deletes them.
 
-use deadpool_postgres::{Client, ClientWrapper, Pool};
+use deadpool_postgres::{Client, ClientWrapper};
 use thiserror::Error;
 use tokio_postgres::{
     Error, Row,
@@ -8,7 +8,7 @@ use tokio_postgres::{
 };
 
 use super::broker::Message;
-use crate::store::pool;
+use crate::store::{Pool, pool};
 
 /// Time after which the server ends the session of a process that is stuck, so that another relay
 /// can take over. A relay uses its session every second.

@@ -6,7 +6,6 @@ use std::{
     time::Duration,
 };
 
-use deadpool_postgres::Pool;
 use orlop_contract::types::Type;
 use thiserror::Error;
 use tokio::{
@@ -21,6 +20,7 @@ use super::{
     outbox::{Outbox, OutboxError, Share},
     publisher::Publisher,
 };
+use crate::store::Pool;
 
 /// Interval for messages of a process that ended before it woke its relay.
 const POLL: Duration = Duration::from_secs(1);

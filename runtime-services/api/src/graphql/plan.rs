@@ -189,33 +189,36 @@ impl<'a> Planner<'a> {
                 .zip(&mut object)
                 .filter(|(member, _)| member.name() == part)
             {
-                let mut values = Object::new();
-                for field in self.fields.collect(&member.below)? {
-                    if field.name() == "__typename" {
-                        values.push((
-                            field.key(),
-                            Shape::TypeName(member.field.ty().inner_named_type()),
-                        ));
-                        continue;
-                    }
-                    let (value, keys) = (
-                        filter::member(self.access, entity, field.name())?,
-                        grouping.keys.len(),
-                    );
-                    let at = if part == "key" {
-                        grouping.add_key(value)
-                    } else {
-                        grouping.add_sum(value).map(|at| keys + at)
-                    };
-                    values.push((
-                        field.key(),
-                        Shape::Value(1 + at.map_err(|detail| Fault::parameter(part, detail))?),
-                    ));
-                }
-                *shape = Shape::Inline(values);
+                *shape = Shape::Inline(self.keys_or_sums(entity, member, &mut grouping)?);
             }
         }
         Ok((grouping, object))
+    }
+
+    /// Adds the fields that are selected in the `key` or the `sum` of a group.
+    fn keys_or_sums(
+        &self,
+        entity: EntityId,
+        part: &Group<'a>,
+        grouping: &mut Grouping,
+    ) -> Result<Object<'a>, Rejection> {
+        let mut values = Object::new();
+        for field in self.fields.collect(&part.below)? {
+            if field.name() == "__typename" {
+                let name = part.field.ty().inner_named_type();
+                values.push((field.key(), Shape::TypeName(name)));
+                continue;
+            }
+            let value = filter::member(self.access, entity, field.name())?;
+            let at = if part.name() == "key" {
+                grouping.add_key(value)
+            } else {
+                grouping.add_sum(value).map(|at| grouping.keys.len() + at)
+            };
+            let at = at.map_err(|detail| Fault::parameter(part.name(), detail))?;
+            values.push((field.key(), Shape::Value(1 + at)));
+        }
+        Ok(values)
     }
 
     /// Adds a mutation to the plan. Its shape refers to an array with just the result of the write.

@@ -151,13 +151,13 @@ impl Api {
 
 /// Status 201 with the location for a new object, and otherwise 200.
 fn respond(outcome: Outcome) -> Result<Response, Problem> {
-    if outcome.location.is_empty() {
+    let Some(location) = outcome.location else {
         return response::written(StatusCode::OK, &outcome.tag, outcome.json);
-    }
+    };
     let mut response = response::written(StatusCode::CREATED, &outcome.tag, outcome.json)?;
     response
         .headers_mut()
-        .insert(header::LOCATION, header_value(&outcome.location)?);
+        .insert(header::LOCATION, header_value(&location)?);
     Ok(response)
 }
 

@@ -6,11 +6,11 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use deadpool_postgres::{Pool, Transaction};
+use deadpool_postgres::Transaction;
 use sha2::{Digest as _, Sha256};
 use tokio_util::sync::CancellationToken;
 
-use super::{StoreError, transaction::Outcome};
+use super::{Pool, StoreError, transaction::Outcome};
 use crate::{access::Access, request::etag};
 
 /// Table of the responses. The migration creates it.
@@ -73,7 +73,7 @@ impl IdempotentRequest {
         if !row.try_get::<_, bool>(0)? {
             return Err(StoreError::KeyInUse);
         }
-        let find = "select fingerprint, location, tag, body from orlop_idempotency \
+        let find = "select fingerprint, nullif(location, ''), tag, body from orlop_idempotency \
                     where route = $1 and key = $2";
         let found = transaction
             .query_opt(
@@ -109,7 +109,7 @@ impl IdempotentRequest {
                     &self.route,
                     &self.key,
                     &self.fingerprint,
-                    &response.location,
+                    &response.location.as_deref().unwrap_or_default(),
                     &response.tag,
                     &body,
                 ],

@@ -7,13 +7,14 @@
 
 use std::{error::Error, iter, time::Duration};
 
-use deadpool_postgres::{Client, ClientWrapper, Pool, Transaction};
+use deadpool_postgres::{Client, ClientWrapper, Transaction};
 use orlop_contract::api::ApiConfig;
 use thiserror::Error;
 use tokio_postgres::{error::SqlState, types::Type};
 
 use super::{
-    StoreError, account_tokens, accounts, idempotency, pool::set_if_supported, revisions, standbys,
+    Pool, StoreError, account_tokens, accounts, idempotency, pool::set_if_supported, revisions,
+    standbys,
 };
 use crate::{
     cache, cdn, events,

@@ -50,6 +50,7 @@ use commit::Commits;
 use constraint::Constraints;
 pub(crate) use error::StoreError;
 pub(crate) use migrate::MigrateError;
+pub use pool::Pool;
 pub(crate) use read::Page;
 use revisions::Revision;
 pub(crate) use servers::Servers;

@@ -1,4 +1,8 @@
 //! Connections to the database.
+//!
+//! An overloaded server can need seconds for a login, and a login that is given up has only added to its load.
+//! So a login goes on when its caller stops waiting, and its connection serves the next caller. It also gets
+//! twice the time that the last one took: after a login that failed at 2 s, the next one has 4 s.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -6,20 +10,23 @@ use std::{
 };
 
 use deadpool_postgres::{
-    BuildError, Hook, HookError, Manager, ManagerConfig, Pool, PoolBuilder, QueueMode,
-    RecyclingMethod, Runtime,
+    BuildError, Client, Hook, HookError, Manager, ManagerConfig, PoolBuilder, QueueMode,
+    RecyclingMethod, Runtime, Status, TimeoutType, Timeouts,
 };
+use futures::future::BoxFuture;
 use orlop_contract::api::{ApiConfig, DATABASE_READ_URL, DATABASE_URL};
 use thiserror::Error;
-use tokio::time::timeout;
+use tokio::{runtime::Handle, time::timeout};
 use tokio_postgres::{
     NoTls, SimpleQueryMessage,
     config::SslMode,
     types::{ToSql, Type},
 };
 
-/// Maximum time of one attempt to get a connection.
+/// Time to wait for a free connection, and the shortest time for a login.
 const WAIT: Duration = Duration::from_secs(2);
+/// Longest time for a login. A server that is frozen accepts connections and never answers.
+const LOGIN_MAX: Duration = Duration::from_secs(8);
 /// Time after which a connection is lost if the peer does not acknowledge data.
 const USER_TIMEOUT: Duration = Duration::from_secs(5);
 /// Idle time after which TCP checks whether the peer still answers.
@@ -31,7 +38,8 @@ const KEEPALIVE_RETRIES: u32 = 3;
 /// Idle time after which a connection is checked before a request uses it. Under load, connections
 /// are never idle that long, so the check costs nothing.
 const CHECK_IDLE: Duration = Duration::from_secs(1);
-/// Time for that check. It is one round trip, but a busy server must not lose its connections by it.
+/// Time for that check. It is far more than a round trip, because a failed check replaces all idle
+/// connections, and their logins would make a busy server slower still.
 const CHECK: Duration = Duration::from_secs(1);
 /// Maximum time that a statement waits for a row that another transaction has locked.
 const LOCK_MILLIS: u32 = 3_000;
@@ -51,6 +59,76 @@ pub(crate) enum PoolError {
     Build(#[from] BuildError),
 }
 
+/// Connections to one address. Its clones share them.
+#[derive(Clone, Debug)]
+pub struct Pool {
+    connections: deadpool_postgres::Pool,
+    last_login: Arc<Mutex<Duration>>,
+}
+
+type Connected = Result<Client, deadpool_postgres::PoolError>;
+
+impl From<deadpool_postgres::Pool> for Pool {
+    fn from(connections: deadpool_postgres::Pool) -> Self {
+        Self {
+            connections,
+            last_login: Arc::default(),
+        }
+    }
+}
+
+impl Pool {
+    /// An idle connection, or a new one.
+    pub(crate) async fn get(&self) -> Connected {
+        let mut attempt = Attempt(None);
+        let connected = attempt.0.insert(Box::pin(self.clone().connect())).await;
+        attempt.0 = None;
+        connected
+    }
+
+    async fn connect(self) -> Connected {
+        let timeouts = Timeouts {
+            create: Some((*lock(&self.last_login) * 2).clamp(WAIT, LOGIN_MAX)),
+            ..self.connections.timeouts()
+        };
+        let began = Instant::now();
+        let connected = self.connections.timeout_get(&timeouts).await;
+        let was_login = match &connected {
+            Ok(client) => Client::metrics(client).recycled.is_none(),
+            Err(error) => matches!(
+                error,
+                deadpool_postgres::PoolError::Timeout(TimeoutType::Create)
+            ),
+        };
+        if was_login {
+            *lock(&self.last_login) = began.elapsed();
+        }
+        connected
+    }
+
+    /// Closes the connections that are not in use. The next ones may lead to another server.
+    pub(crate) fn close_idle(&self) {
+        drop(self.connections.retain(|_, _| false));
+    }
+
+    pub(crate) fn status(&self) -> Status {
+        self.connections.status()
+    }
+}
+
+/// An unfinished attempt to get a connection. If it is dropped, it goes on in a task of its own.
+struct Attempt(Option<BoxFuture<'static, Connected>>);
+
+impl Drop for Attempt {
+    fn drop(&mut self) {
+        if let Some(unfinished) = self.0.take()
+            && let Ok(runtime) = Handle::try_current()
+        {
+            runtime.spawn(unfinished);
+        }
+    }
+}
+
 /// Creates a pool of at most `size` connections to the primary. Connections are opened when they
 /// are needed.
 ///
@@ -58,7 +136,7 @@ pub(crate) enum PoolError {
 /// If the URL is not valid or requires TLS.
 pub(crate) fn primary(url: &str, config: &ApiConfig, size: usize) -> Result<Pool, PoolError> {
     let builder = builder(DATABASE_URL, url, config, size)?;
-    Ok(builder.post_create(reject_standby()).build()?)
+    Ok(builder.post_create(reject_standby()).build()?.into())
 }
 
 /// Like [`primary`], for the read address.
@@ -70,12 +148,7 @@ pub(super) fn standbys(url: &str, config: &ApiConfig, size: usize) -> Result<Poo
         Err(HookError::message("the connection is too old"))
     });
     let builder = builder(DATABASE_READ_URL, url, config, size)?;
-    Ok(builder.pre_recycle(limit_age).build()?)
-}
-
-/// Closes the connections that are not in use. The next ones may lead to another server.
-pub(crate) fn close_idle(pool: &Pool) {
-    drop(pool.retain(|_, _| false));
+    Ok(builder.pre_recycle(limit_age).build()?.into())
 }
 
 fn builder(
@@ -112,12 +185,11 @@ fn builder(
             recycling_method: RecyclingMethod::Fast,
         },
     );
-    Ok(Pool::builder(manager)
+    Ok(deadpool_postgres::Pool::builder(manager)
         .max_size(size)
         // The most recently used connection first: it needs no check.
         .queue_mode(QueueMode::Lifo)
         .wait_timeout(Some(WAIT))
-        .create_timeout(Some(WAIT))
         .recycle_timeout(Some(WAIT))
         .runtime(Runtime::Tokio1)
         .pre_recycle(check_idle()))
@@ -199,8 +271,8 @@ fn check_idle() -> Hook {
     })
 }
 
-fn lock(last_failure: &Mutex<Option<Instant>>) -> MutexGuard<'_, Option<Instant>> {
-    last_failure.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
+    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

@@ -6,11 +6,11 @@ use std::{
     time::Duration,
 };
 
-use deadpool_postgres::{Client, Pool, PoolError, TimeoutType};
+use deadpool_postgres::Client;
 use orlop_contract::api::ApiLimits;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::{StoreError, pool};
+use super::{Pool, StoreError};
 
 /// Longest wait for the primary. A switchover takes up to 6 s, and an attempt to connect to the old
 /// primary can take 2 s more. During a longer outage, requests fail without a wait.
@@ -56,10 +56,6 @@ impl Primary {
 
     /// Runs `attempt`, and repeats it on another connection while it fails with
     /// [`StoreError::Disconnected`]. No attempt begins after `deadline`, but one may end after it.
-    ///
-    /// An overloaded server can need seconds for a login, and one that is given up has only added to its
-    /// load. So a request doubles the time for its login whenever that was too short, and a failed login
-    /// leaves the open connections alone.
     pub(super) async fn repeat<T, F>(
         &self,
         deadline: Instant,
@@ -70,21 +66,15 @@ impl Primary {
     {
         // The first repetition needs no pause: often only the connection was lost.
         let mut pause = Duration::ZERO;
-        let mut timeouts = self.pool.timeouts();
         loop {
-            let result = match timeout_at(deadline, self.pool.timeout_get(&timeouts)).await {
+            let result = match timeout_at(deadline, self.pool.get()).await {
                 Ok(Ok(client)) => attempt(client).await.inspect_err(|error| {
-                    // What has ended one connection usually affects all.
+                    // What has ended one connection usually affects all. A failed login says nothing about them.
                     if matches!(error, StoreError::Disconnected(_)) {
-                        pool::close_idle(&self.pool);
+                        self.pool.close_idle();
                     }
                 }),
-                Ok(Err(error)) => {
-                    if matches!(error, PoolError::Timeout(TimeoutType::Create)) {
-                        timeouts.create = timeouts.create.map(|time| time * 2);
-                    }
-                    Err(error.into())
-                }
+                Ok(Err(error)) => Err(error.into()),
                 Err(elapsed) => Err(StoreError::Disconnected(Box::new(elapsed))),
             };
             let error = match result {
@@ -128,7 +118,7 @@ impl Primary {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture;
+    use crate::{fixture, store::pool};
 
     #[tokio::test(start_paused = true)]
     async fn a_failure_after_a_time_without_requests_begins_a_new_outage() {

@@ -18,14 +18,14 @@ use std::{
 };
 
 use anyhow::{Context as _, Result, ensure};
-use deadpool_postgres::{Client, Pool};
+use deadpool_postgres::Client;
 use tokio::{
     sync::Mutex,
     time::{Instant, sleep, timeout, timeout_at},
 };
 use tokio_postgres::Row;
 
-use super::{executor::Executor, pool, primary::INCARNATION, servers::Role};
+use super::{Pool, executor::Executor, primary::INCARNATION, servers::Role};
 use crate::sql::Sql;
 
 /// Table with one row. The migration creates it.
@@ -132,7 +132,7 @@ impl Standbys {
     async fn connect(&self, deadline: Instant) -> Result<(Client, Role)> {
         let position = within(deadline, self.position())
             .await
-            .inspect_err(|_| pool::close_idle(&self.primary))
+            .inspect_err(|_| self.primary.close_idle())
             .context("failed to get the position of the primary")?;
         let client = within(deadline, self.pool.get())
             .await

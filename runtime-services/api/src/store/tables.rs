@@ -7,7 +7,7 @@
 
 use std::{convert::Infallible, error::Error, sync::Arc, time::Duration};
 
-use deadpool_postgres::{ClientWrapper, Pool};
+use deadpool_postgres::ClientWrapper;
 use orlop_contract::{api::ApiConfig, types::Model};
 use tokio::{
     sync::Notify,
@@ -15,6 +15,7 @@ use tokio::{
 };
 
 use super::{
+    Pool,
     migrate::{MigrateError, migrate, read_catalogue, session_for_lock},
     revisions::Revision,
 };

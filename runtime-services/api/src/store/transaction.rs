@@ -41,8 +41,8 @@ impl Batch {
 /// The result of a write.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Outcome {
-    /// Empty unless the object is new.
-    pub(crate) location: String,
+    /// The path of a new object.
+    pub(crate) location: Option<String>,
     pub(crate) tag: String,
     /// The selected values of the object, or the id of a deleted one.
     pub(crate) json: Bytes,

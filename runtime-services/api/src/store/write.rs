@@ -89,7 +89,7 @@ impl Store {
     pub(super) fn created(&self, creation: &Creation, collection: &str, row: Row) -> Outcome {
         let Creation { object, answer, .. } = creation;
         Outcome {
-            location: format!("{collection}/{}", object.id),
+            location: Some(format!("{collection}/{}", object.id)),
             tag: self.tag(object.entity, &answer.without_related(), &row),
             json: row.json,
         }

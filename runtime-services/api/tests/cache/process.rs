@@ -37,7 +37,7 @@ impl Process {
         let cache = Cache::new(address, [("item", "item:")], Metrics::default());
         let stop = CancellationToken::new();
         let (monitored, background, stopped) = (cache.clone(), pool(postgres, 2), stop.clone());
-        tokio::spawn(async move { monitored.monitor(background, stopped).await });
+        tokio::spawn(async move { monitored.monitor(background.into(), stopped).await });
         Self {
             cache,
             database: pool(postgres, 8),

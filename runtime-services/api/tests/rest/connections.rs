@@ -65,7 +65,7 @@ async fn requests_succeed_after_the_server_has_closed_all_connections() {
     }
 }
 
-/// As for the new pods of a release on a busy server. The first attempt of a request gives a login two seconds.
+/// As for the new pods of a release on a busy server. The first login gets two seconds.
 #[tokio::test]
 #[ignore = "needs postgresql"]
 async fn requests_succeed_although_each_login_takes_seconds() {
@@ -77,4 +77,31 @@ async fn requests_succeed_although_each_login_takes_seconds() {
     proxy.delay_logins(Duration::from_millis(2100));
     assert!(count(&database(&postgres).await, TERMINATE).await > 0);
     use_all_connections(server.api).await;
+}
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn a_server_that_is_slow_to_answer_a_check_keeps_its_connections() {
+    let postgres = Postgres::start().await;
+    let proxy = Proxy::open(postgres.address()).await;
+    let url = Postgres::url_through(&proxy);
+    let server = TestServer::start_with(&url, None, config(types())).await;
+    server.until_ready().await;
+    use_all_connections(server.api).await;
+    let admin = database(&postgres).await;
+    let remember = "create table seen as select pid from pg_stat_activity where query ilike '%insert%warehouse%'
+        and application_name = 'orlop-api'";
+    admin.batch_execute(remember).await.unwrap();
+    let connections = count(&admin, "seen").await;
+    assert!(connections > 0);
+    // The connections must be idle for some time, and their checks are then late.
+    tokio::time::sleep(Duration::from_millis(1100)).await;
+    proxy.hold_requests(true, b"");
+    let release = async {
+        tokio::time::sleep(Duration::from_millis(400)).await;
+        proxy.hold_requests(false, b"");
+    };
+    tokio::join!(use_all_connections(server.api), release);
+    let kept = count(&admin, "seen join pg_stat_activity using (pid)").await;
+    assert_eq!(kept, connections);
 }

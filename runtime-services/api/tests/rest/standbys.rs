@@ -124,6 +124,19 @@ async fn a_read_address_that_fails_does_not_fail_or_slow_down_reads() {
     server.until_standby_answers().await;
 }
 
+/// A read waits 250 ms for a connection, a probe 2 s, and the first login gets 2 s too.
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn a_standby_is_used_although_nobody_waits_as_long_as_its_logins_take() {
+    let primary = Postgres::start().await;
+    let standby = primary.standby().await;
+    let service = Proxy::open(standby.address()).await;
+    service.delay_logins(Duration::from_millis(2100));
+    let server = open(&primary.url(), &Postgres::url_through(&service)).await;
+    server.until_standby_answers().await;
+    assert!(server.reads("Standby").await > 0);
+}
+
 #[tokio::test]
 #[ignore = "needs postgresql"]
 async fn a_server_on_another_timeline_is_not_used_although_its_position_is_higher() {
