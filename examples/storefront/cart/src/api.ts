@@ -43,11 +43,15 @@ export function signedInAs(email: string, password: string): Api {
   };
   return async (path, body, key) => {
     const age = Date.now() - token.askedAt;
-    if (age > RENEWAL_MILLIS && !login) {
+    if (age > TOKEN_MILLIS) {
+      login ??= signIn();
+      await login;
+    } else if (age > RENEWAL_MILLIS && !login) {
       login = signIn();
-      login.catch((error) => log('error', 'a login has failed', { cause: String(error.cause) }));
+      login.catch((error) =>
+        log('error', 'a renewal of the token has failed', { cause: String(error.cause) }),
+      );
     }
-    if (age > TOKEN_MILLIS) await login;
     return call(path, body, {
       authorization: `Bearer ${token.text}`,
       ...(key && { 'idempotency-key': key }),
