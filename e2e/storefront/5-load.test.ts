@@ -4,7 +4,7 @@
 //
 // The shop, Kubernetes and the customers share one machine, and a disturbance needs processors too. A shop that is
 // already full would only show the speed of that machine. So the customers first try twice their rate, and the run
-// has half of what they reach.
+// has half of the rate at which they got successful answers. A shop that is too slow for that trial fails.
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -17,6 +17,8 @@ const MILLIS = Number(process.env.ORLOP_STOREFRONT_MINUTES ?? 30) * 60_000;
 const CUSTOMERS = Number(process.env.ORLOP_STOREFRONT_RATE ?? 100);
 /** Time for which the rate is tried. The same time before it lets Node.js compile the services. */
 const TRIAL_MILLIS = 40_000;
+/** Successful requests per second and customer that the trial must reach. Two slow cores reach twice as many. */
+const TRIAL_RATE_MIN = 0.5;
 
 interface Product {
   id: string;
@@ -40,12 +42,15 @@ test('the shop answers during releases, a failover and a drain', async () => {
 
   const under = (rate: number, work: (load: Load) => Promise<void>) =>
     new Load(products).run(customers, rate, work);
-  await under(2 * CUSTOMERS, () => pause(TRIAL_MILLIS));
-  const reached = (await under(2 * CUSTOMERS, () => pause(TRIAL_MILLIS))).rate;
-  figure('load.trial', reached.toFixed(1), `of ${2 * CUSTOMERS} requests/s`);
-  const { millis, failures, failed, seconds, rate } = await under(reached / 2, disturb);
+  const tryTwiceTheRate = () => under(2 * CUSTOMERS, () => pause(TRIAL_MILLIS));
+  await tryTwiceTheRate();
+  const trial = await tryTwiceTheRate();
+  figure('load.trial', trial.rate.toFixed(1), `of ${2 * CUSTOMERS} requests/s`);
+  expect(trial.rate).toBeGreaterThan(TRIAL_RATE_MIN * CUSTOMERS);
+  // A full shop may answer late, but must answer.
+  expect(trial.failed / trial.millis.length).toBeLessThan(0.01);
+  const { millis, failed, seconds, rate } = await under(trial.rate / 2, disturb);
 
-  console.log(failures);
   figure('load.duration', (seconds / 60).toFixed(1), 'min');
   figure('load.rate', rate.toFixed(1), 'requests/s');
   figure('load.failed', `${failed} of ${millis.length}`, 'requests');
@@ -64,7 +69,7 @@ class Load {
   phase = 'trial';
   /** For each request, the time from when it was due to its answer. */
   readonly millis: number[] = [];
-  readonly failures = new Map<string, number>();
+  private readonly failures = new Map<string, number>();
   seconds = 0;
   private isRunning = true;
 
@@ -74,8 +79,9 @@ class Load {
     return [...this.failures.values()].reduce((sum, count) => sum + count, 0);
   }
 
+  /** Successful requests per second. */
   get rate(): number {
-    return this.millis.length / this.seconds;
+    return (this.millis.length - this.failed) / this.seconds;
   }
 
   /** Sends requests until the work has ended. */
@@ -87,6 +93,7 @@ class Load {
     );
     await Promise.all([...shopping, work(this).finally(() => (this.isRunning = false))]);
     this.seconds = (Date.now() - began) / 1000;
+    console.log(`${this.failed} of ${this.millis.length} requests have failed`, this.failures);
     return this;
   }
 
