@@ -89,7 +89,7 @@ async fn a_server_that_is_slow_to_answer_a_check_keeps_its_connections() {
     server.until_ready().await;
     use_all_connections(server.api).await;
     let admin = database(&postgres).await;
-    let remember = "create table seen as select pid from pg_stat_activity where query ilike '%insert%warehouse%'
+    let remember = "create table seen as select pid from pg_stat_activity where query = 'COMMIT'
         and application_name = 'orlop-api'";
     admin.batch_execute(remember).await.unwrap();
     let connections = count(&admin, "seen").await;
