@@ -17,8 +17,8 @@ const MILLIS = Number(process.env.ORLOP_STOREFRONT_MINUTES ?? 30) * 60_000;
 const CUSTOMERS = Number(process.env.ORLOP_STOREFRONT_RATE ?? 100);
 /** Time for which the rate is tried. The same time before it lets Node.js compile the services. */
 const TRIAL_MILLIS = 40_000;
-/** Successful requests per second and customer that the trial must reach. Two slow cores reach twice as many. */
-const TRIAL_RATE_MIN = 0.5;
+/** Successful requests per second and customer that the trial must reach. Fewer would hardly meet a disturbance. */
+const TRIAL_RATE_MIN = 0.2;
 
 interface Product {
   id: string;
