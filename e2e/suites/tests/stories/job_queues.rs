@@ -108,7 +108,7 @@ libraries! {
     a_thousand_jobs_of_bullmq_run_once: "BullMQ",
     a_thousand_jobs_of_bull_run_once: "Bull",
     a_thousand_jobs_of_sidekiq_run_once: "Sidekiq",
-    a_thousand_jobs_of_celery_run_once: "Celery",
+    a_thousand_jobs_of_celery_all_run: "Celery",
     a_thousand_jobs_of_rq_run_once: "RQ",
     a_thousand_jobs_of_a_table_run_once: POSTGRES,
 }
@@ -255,7 +255,14 @@ impl<'a> Pool<'a> {
         if self.library == "RQ" {
             self.requeue_stranded_jobs(old.len()).await?;
         }
-        self.have_run_once(900).await?;
+        // A worker of Celery that stops right after it has begun a task can put that task back, and still finish it.
+        // It does so on a plain Redis too, and the guide names this limit.
+        let may_repeat = self.library == "Celery";
+        let repeated_max = if may_repeat { old.len() as u64 } else { 0 };
+        let repeated = self.have_run(900, repeated_max).await?;
+        if may_repeat {
+            figure("job-queues.celery.repeated-in-release", repeated, "jobs");
+        }
 
         self.add(900..901, LONG_JOB_MILLIS, 0).await?;
         self.add(901..1000, millis, 0).await?;
@@ -285,7 +292,7 @@ impl<'a> Pool<'a> {
             ),
             ended.elapsed(),
         );
-        self.have_run_once(1000).await
+        self.have_run(1000, repeated).await.map(drop)
     }
 
     /// Adds jobs with these numbers, as a user does from a console.
@@ -314,14 +321,19 @@ impl<'a> Pool<'a> {
     }
 
     async fn have_run_once(&self, jobs: u64) -> Result<()> {
+        self.have_run(jobs, 0).await.map(drop)
+    }
+
+    /// Returns how often a job has run again.
+    async fn have_run(&self, jobs: u64, repeated_max: u64) -> Result<u64> {
         let report = eventually(IDLE_WITHIN, format!("{jobs} jobs are done"), async || {
             let report = self.ledger.report().await?;
             ensure!(report.done == jobs, "{report:?}");
             Ok(report)
         });
         let report = report.await?;
-        ensure!(report.repeated == 0, "{report:?}");
-        Ok(())
+        ensure!(report.repeated <= repeated_max, "{report:?}");
+        Ok(report.repeated)
     }
 
     async fn has_workers(&self, count: usize) -> Result<()> {
