@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use orlop_crds::worker_pool::JobLibrary;
 use orlop_plan::{
     ReadFailure,
-    job_queues::{Counts, Question, QueueCount, RedisQueues},
+    job_queues::{Counts, Question, QueueCount, RedisQueues, Scheduler},
 };
 use redis::{
     AsyncConnectionConfig, ErrorKind, ProtocolVersion, RedisConnectionInfo, RedisError, Script,
@@ -28,6 +28,7 @@ type Answer = (
     Vec<(bool, bool, u32, u32)>,
     Vec<String>,
     bool,
+    (bool, bool),
     bool,
     u64,
     Vec<Vec<u8>>,
@@ -102,8 +103,15 @@ impl Client {
         });
         call.arg(prefix).arg(self.cursor).arg(names);
         let answer = call.invoke_async::<Answer>(&mut self.connection).await;
-        let (numbers, running, needs_worker, evicts_jobs, cursor, found) =
-            answer.map_err(|error| failure(&error))?;
+        let (
+            numbers,
+            running,
+            needs_worker,
+            (lacks_scheduler, has_workers),
+            evicts_jobs,
+            cursor,
+            found,
+        ) = answer.map_err(|error| failure(&error))?;
         self.cursor = cursor;
         let queues =
             names
@@ -120,6 +128,11 @@ impl Client {
             queues: queues.collect(),
             running,
             needs_worker,
+            scheduler: match (lacks_scheduler, has_workers) {
+                (false, _) => Scheduler::NotMissed,
+                (true, false) => Scheduler::AwaitsWorker,
+                (true, true) => Scheduler::Missing,
+            },
             found: found
                 .iter()
                 .map(|name| shortened(&String::from_utf8_lossy(name)))

@@ -15,6 +15,7 @@ local NAMES_MAX, KEYS_PER_SEARCH = 100, 1000
 local prefix, cursor = ARGV[2], ARGV[3]
 local now = tonumber(redis.call('TIME')[1])
 local queues, running_jobs, found, needs_worker = {}, {}, {}, false
+local lacks_scheduler, has_workers = false, false
 for index = 4, #ARGV do
   queues[ARGV[index]] = { exists = false, waiting = 0, running = 0 }
 end
@@ -54,10 +55,13 @@ local function add_found(name)
   end
 end
 
--- For a sorted set of one queue whose scores are times, in this many units for each second.
+-- For a sorted set of one queue whose scores are times, in this many units for each second. Returns the number of
+-- jobs that are due.
 local function add_delayed(queue, key, units)
-  queue.waiting = queue.waiting + call('ZCOUNT', key, '-inf', score(now * units))
+  local due = call('ZCOUNT', key, '-inf', score(now * units))
+  queue.waiting = queue.waiting + due
   needs_worker = needs_worker or call('ZCOUNT', key, '-inf', score((now + START_SECS) * units)) > 0
+  return due
 end
 
 -- Returns a function that decodes entries until the limits are reached. The further entries may be jobs of these
@@ -241,7 +245,10 @@ function rq.count()
     queue.exists = call('SISMEMBER', 'queues', prefix .. list) == 1 or has('workers:' .. name)
     queue.is_paused = has('suspended')
     queue.waiting = call('LLEN', list)
-    add_delayed(queue, 'scheduled:' .. name, 1)
+    local due = add_delayed(queue, 'scheduled:' .. name, 1)
+    if due > 0 and not queue.is_paused and not has('scheduler-lock:' .. name) then
+      lacks_scheduler, has_workers = true, has_workers or has('workers:' .. name)
+    end
     -- The score of a started job is the time at which it counts as abandoned.
     queue.running = call('ZCOUNT', started, now, '+inf')
     add_running(call('ZRANGEBYSCORE', started, now, '+inf', 'LIMIT', 0, ENTRIES_MAX), name)
@@ -271,4 +278,5 @@ end
 
 -- A hosted server may refuse this command. Its policy is unknown then.
 local evicts_jobs = tostring(redis.pcall('INFO', 'memory')):find('maxmemory_policy:allkeys', 1, true)
-return { numbers, running_jobs, needs_worker and 1 or 0, evicts_jobs and 1 or 0, cursor, found }
+local scheduler = { lacks_scheduler and 1 or 0, has_workers and 1 or 0 }
+return { numbers, running_jobs, needs_worker and 1 or 0, scheduler, evicts_jobs and 1 or 0, cursor, found }

@@ -236,10 +236,10 @@ impl<'a> Pool<'a> {
         let millis = if self.library == "Sidekiq" { 1000 } else { 200 };
         self.add(1..700, millis, 0).await?;
         self.has_workers(WORKERS_MAX).await?;
-        self.add(700..900, millis, 30).await?;
+        self.add(700..880, millis, 30).await?;
         let old = workers(self.namespace).await?;
         ensure!(
-            self.ledger.report().await?.done < 900,
+            self.ledger.report().await?.done < 880,
             "the release has no load"
         );
         let variable = json!([{"name": "REVISION", "value": "2"}]);
@@ -259,6 +259,8 @@ impl<'a> Pool<'a> {
         // It does so on a plain Redis too, and the guide names this limit.
         let may_repeat = self.library == "Celery";
         let repeated_max = if may_repeat { old.len() as u64 } else { 0 };
+        // These become due after the old workers have ended, so the new ones must move them into the queue.
+        self.add(880..900, millis, 5).await?;
         let repeated = self.have_run(900, repeated_max).await?;
         if may_repeat {
             figure("job-queues.celery.repeated-in-release", repeated, "jobs");

@@ -97,10 +97,23 @@ pub struct Counts {
     pub running: Vec<String>,
     /// Whether there is work for one worker beside the counted jobs, such as a job that is due soon.
     pub needs_worker: bool,
+    pub scheduler: Scheduler,
     /// Some of the library's queues. The search goes on in each answer while a queue is missing.
     pub found: Vec<String>,
     /// Whether a full cache removes keys without an expiry.
     pub evicts_jobs: bool,
+}
+
+/// RQ moves delayed jobs into their queue only while one of its workers has the lock of the scheduler.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Scheduler {
+    /// A worker has the lock, or no job is due, or the library is another one.
+    #[default]
+    NotMissed,
+    /// Jobs are due, and no worker has started yet that could take the lock.
+    AwaitsWorker,
+    /// Jobs are due and workers run, but none has the lock.
+    Missing,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -124,6 +137,8 @@ pub struct JobQueuesReading {
     pub evicts_jobs: bool,
     /// Whether a job has been running for `long_after`.
     pub has_long_job: bool,
+    /// Since when due jobs have waited for the scheduler of RQ, although workers ran.
+    pub without_scheduler_since: Option<Timestamp>,
     subject: Option<Subject>,
     running_since: BTreeMap<String, Timestamp>,
     /// Estimate in thousandths of a job.
@@ -168,6 +183,12 @@ impl JobQueuesReading {
             evicts_jobs: counts.evicts_jobs,
             has_long_job: oldest
                 .is_some_and(|start| at.duration_since(*start).unsigned_abs() >= source.long_after),
+            without_scheduler_since: match counts.scheduler {
+                Scheduler::NotMissed => None,
+                // A pool whose only worker is being replaced has none for a moment.
+                Scheduler::AwaitsWorker => last.without_scheduler_since,
+                Scheduler::Missing => last.without_scheduler_since.or(Some(at)),
+            },
             subject,
             running_since,
             ..last

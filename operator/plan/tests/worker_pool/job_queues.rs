@@ -5,7 +5,7 @@ use k8s_openapi::ByteString;
 use orlop_crds::Reason;
 use orlop_plan::{
     Answer, JobQueuesSource, Kind, Object, ReadFailure, Reconciler, Snapshot,
-    job_queues::{Counts, JobQueuesReading, QueueCount, Subject},
+    job_queues::{Counts, JobQueuesReading, QueueCount, Scheduler, Subject},
 };
 use serde_json::{Value, json};
 
@@ -144,6 +144,68 @@ fn a_job_that_is_due_soon_gets_one_worker() {
         ),
         1
     );
+}
+
+impl SimulatedPool {
+    /// Like `answers`, with a due job of RQ. Returns the number of workers that were created meanwhile.
+    fn new_workers_with(&mut self, scheduler: Scheduler, running: &[&str], seconds: u32) -> usize {
+        let due = Counts {
+            scheduler,
+            running: running.iter().map(|job| (*job).to_owned()).collect(),
+            ..counts(1, 0)
+        };
+        let mut created = 0;
+        for _ in 0..seconds {
+            self.answers(&due, 1);
+            let pods = self.observed.pods.iter();
+            let times = pods.filter_map(|pod| pod.metadata.creation_timestamp.as_ref());
+            created += times.filter(|time| time.0 == self.now).count();
+        }
+        created
+    }
+}
+
+#[test]
+fn one_worker_is_replaced_each_time_that_the_scheduler_of_rq_is_missing() {
+    for size in [1, 3] {
+        let mut simulation = pool();
+        simulation.resize(size);
+        simulation.settle();
+        assert_eq!(
+            simulation.new_workers_with(Scheduler::AwaitsWorker, &[], 60),
+            0
+        );
+        for _ in 0..2 {
+            assert_eq!(simulation.new_workers_with(Scheduler::Missing, &[], 9), 0);
+            assert_eq!(simulation.new_workers_with(Scheduler::Missing, &[], 3), 1);
+            // The command of these workers runs no scheduler.
+            assert_eq!(
+                simulation.new_workers_with(Scheduler::AwaitsWorker, &[], 5),
+                0
+            );
+            assert_eq!(simulation.new_workers_with(Scheduler::Missing, &[], 60), 0);
+            assert_eq!(simulation.replicas(), Some(size));
+            assert!(simulation.message().contains("`--with-scheduler`"));
+            assert_eq!(simulation.new_workers_with(Scheduler::NotMissed, &[], 1), 0);
+            assert_eq!(
+                simulation.message(),
+                format!("{size} of {size} workers are ready")
+            );
+        }
+    }
+}
+
+#[test]
+fn the_scheduler_of_rq_waits_for_the_end_of_a_long_job() {
+    let mut simulation = pool();
+    simulation.resize(2);
+    simulation.settle();
+    simulation.new_workers_with(Scheduler::NotMissed, &["long"], 30);
+    assert_eq!(
+        simulation.new_workers_with(Scheduler::Missing, &["long"], 60),
+        0
+    );
+    assert_eq!(simulation.new_workers_with(Scheduler::Missing, &[], 1), 1);
 }
 
 #[test]

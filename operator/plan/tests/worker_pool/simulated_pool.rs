@@ -12,6 +12,7 @@ use k8s_openapi::{
         apps::v1::Deployment,
         core::v1::{Pod, PodTemplateSpec, Secret},
     },
+    apimachinery::pkg::apis::meta::v1::Time,
 };
 use orlop_contract::worker::{Jobs, WorkerConfig, WorkerStats};
 use orlop_crds::{
@@ -165,6 +166,12 @@ impl SimulatedPool {
             });
             deployment.status = serde_json::from_value(status).unwrap();
             pods.extend((0..replicas).map(|number| pod(revision, number, runs)));
+        }
+        for pod in &mut pods {
+            let mut earlier = self.observed.pods.iter().map(|before| &before.metadata);
+            let before = earlier.find(|before| before.name == pod.metadata.name);
+            let created = before.and_then(|before| before.creation_timestamp.clone());
+            pod.metadata.creation_timestamp = created.or(Some(Time(self.now)));
         }
         let stopping = self.observed.pods.drain(..).filter(|before| {
             let name = &before.metadata.name;

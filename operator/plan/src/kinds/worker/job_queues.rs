@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use jiff::Timestamp;
 use orlop_contract::{
     cache::{DIRECT_AUTHORITY, DIRECT_URI, PORT, SCHEMES},
     postgres,
@@ -12,7 +13,10 @@ use orlop_crds::{
     worker_pool::{PostgresSource, RedisSource, Scale},
 };
 
-use super::validate::{Size, ValidatedPool};
+use super::{
+    rq_scheduler,
+    validate::{Size, ValidatedPool},
+};
 use crate::{
     JobQueuesSource, Observed, Password,
     kinds::cache,
@@ -116,7 +120,11 @@ fn own_server(
 
 /// What is doubtful about a pool that works. A missing queue is no failure, because the program may only create it
 /// with its first job.
-pub(super) fn warning(pool: &ValidatedPool, reading: &JobQueuesReading) -> Option<String> {
+pub(super) fn warning(
+    pool: &ValidatedPool,
+    reading: &JobQueuesReading,
+    now: Timestamp,
+) -> Option<String> {
     let (cache, missing) = (&pool.tier.name, reading.missing());
     let mut remarks = Vec::new();
     if !missing.is_empty() {
@@ -134,6 +142,13 @@ pub(super) fn warning(pool: &ValidatedPool, reading: &JobQueuesReading) -> Optio
     }
     let paused = reading.queues.iter().filter(|queue| queue.is_paused);
     remarks.extend(paused.map(|queue| format!("the queue '{}' is paused", queue.name)));
+    if rq_scheduler::missing_since(reading, now).is_some() {
+        remarks.push(
+            "delayed jobs are due, and no worker runs the scheduler of RQ; if this lasts, start the workers with \
+             `--with-scheduler`"
+                .to_owned(),
+        );
+    }
     if reading.evicts_jobs {
         remarks.push(format!(
             "cache '{cache}' removes jobs when it is full: set its `maxmemory-policy` to `noeviction`"

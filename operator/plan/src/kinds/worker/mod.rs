@@ -6,6 +6,7 @@ mod job_queues;
 mod minimums;
 mod observation;
 mod pod;
+mod rq_scheduler;
 pub mod scaler;
 mod source;
 mod source_problems;
@@ -169,6 +170,7 @@ impl Reconcile for WorkerPool {
             let mut decision = release::step(&desired, &observation, &known, now);
             let exclusive = &declared.exclusive;
             exclusive.start_after_others(&mut decision.run, policy.stops_old_first, observed);
+            rq_scheduler::replace_worker(&mut decision, polled, observed, now);
             decision
         });
         let record = release.as_ref().map_or(&known, |release| &release.record);

@@ -92,7 +92,7 @@ impl View<'_> {
     /// A restarted operator keeps the recorded warning until it has polled.
     fn warning(&self, recorded: Option<&WorkerPoolStatus>) -> Option<String> {
         match self.polled {
-            Some(polled) => job_queues::warning(self.pool, polled.job_queues?),
+            Some(polled) => job_queues::warning(self.pool, polled.job_queues?, self.now),
             None => recorded?.warning.clone(),
         }
     }
