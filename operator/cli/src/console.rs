@@ -14,9 +14,12 @@ use std::{
 };
 
 use anyhow::{Context as _, anyhow, bail};
-use k8s_openapi::api::{
-    apps::v1::Deployment,
-    core::v1::{ContainerState, ContainerStateTerminated, Pod, PodStatus},
+use k8s_openapi::{
+    api::{
+        apps::v1::{ControllerRevision, Deployment},
+        core::v1::{ContainerState, ContainerStateTerminated, Pod, PodStatus, PodTemplateSpec},
+    },
+    apimachinery::pkg::apis::meta::v1::OwnerReference,
 };
 use kube::{
     Api, ResourceExt as _,
@@ -81,16 +84,10 @@ impl std::fmt::Display for Disconnected {
 
 pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<ExitCode, Failure> {
     let cluster = Cluster::connect(connection).await?;
-    let revision = release::active_revision(&args.name, &cluster).await?;
-    let deployments = Api::<Deployment>::namespaced(cluster.client(), cluster.namespace());
-    let deployment = step(
-        &format!("read the Deployment {revision}"),
-        deployments.get(&revision),
-    )
-    .await?;
+    let (template, owners) = original(&args.name, &cluster).await?;
     let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     let (pod, container) =
-        pod::like(deployment, args, has_terminal).context("the Deployment has no container")?;
+        pod::like(template, owners, args, has_terminal).context("the revision has no container")?;
 
     let sessions = Cluster::connect_for_sessions(connection).await?;
     let pods = Api::<Pod>::namespaced(sessions.client(), cluster.namespace());
@@ -126,6 +123,39 @@ pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<ExitCode
         Failure::warn(&error);
     }
     Ok(result?)
+}
+
+/// The pod to copy and its owners. A first revision whose migration has failed is only stored, and a console is
+/// the way to look at its database.
+async fn original(
+    name: &str,
+    cluster: &Cluster,
+) -> Result<(PodTemplateSpec, Vec<OwnerReference>), Failure> {
+    let release::ActiveRevision { name, has_started } =
+        release::active_revision(name, cluster).await?;
+    let (client, namespace) = (cluster.client(), cluster.namespace());
+    let (template, metadata) = if has_started {
+        let deployments = Api::<Deployment>::namespaced(client, namespace);
+        let deployment = step(
+            &format!("read the Deployment {name}"),
+            deployments.get(&name),
+        )
+        .await?;
+        (
+            deployment.spec.map(|spec| spec.template),
+            deployment.metadata,
+        )
+    } else {
+        let revisions = Api::<ControllerRevision>::namespaced(client, namespace);
+        let stored = step(
+            &format!("read the ControllerRevision {name}"),
+            revisions.get(&name),
+        )
+        .await?;
+        (orlop_plan::pod_of_revision(&stored), stored.metadata)
+    };
+    let template = template.with_context(|| format!("the revision {name} has no pod template"))?;
+    Ok((template, metadata.owner_references.unwrap_or_default()))
 }
 
 impl Console {

@@ -49,7 +49,10 @@ pub use self::{
         worker,
     },
     kube::{Kind, Object, ObjectName, Owner, labels, owners, stable::fingerprint},
-    program::{revision::revision_fields, volumes::exclusive::has_one_writer},
+    program::{
+        revision::revision_fields, revision_template::pod_of_revision,
+        volumes::exclusive::has_one_writer,
+    },
     protocols::{
         Action, Answer, Password, ReadFailure, Snapshot, Snapshots, Source, Sources,
         agents::{AgentTask, AgentsReading, AgentsSource},

@@ -13,6 +13,19 @@ async fn no_program_starts_before_the_migration_of_its_version_and_all_share_the
             let broken = application("broken")?;
             namespace.apply(&broken).await?;
             wait_for_reason(namespace, &broken, reason, &["code 3"], WAIT_MAX).await?;
+            // A console is the way to look at a failed migration, also before any pod has started.
+            let console = [
+                "run",
+                "app/web",
+                "-n",
+                namespace.name(),
+                "--",
+                "node",
+                "-p",
+                "6 * 7",
+            ];
+            let answer = namespace.cluster.orlop_succeeds(&console).await?;
+            ensure!(answer.trim() == "42", "{answer}");
             namespace.start(&application(next)?).await?;
         }
         let journal = read_journal(namespace).await?;

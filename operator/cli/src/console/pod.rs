@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use k8s_openapi::api::{
-    apps::v1::Deployment,
-    core::v1::{Pod, PodSpec, PodStatus},
+use k8s_openapi::{
+    api::core::v1::{Pod, PodSpec, PodStatus, PodTemplateSpec},
+    apimachinery::pkg::apis::meta::v1::OwnerReference,
 };
 use orlop_plan::labels;
 
@@ -15,18 +15,18 @@ use super::Args;
 /// It has the labels of a migration, so no Service and no disruption budget selects it, and it may run beside a
 /// single instance. It is deleted with the service or the pool, but outlives the revision.
 pub(super) fn like(
-    deployment: Deployment,
+    template: PodTemplateSpec,
+    owners: Vec<OwnerReference>,
     args: &Args,
     has_terminal: bool,
 ) -> Option<(Pod, String)> {
-    let template = deployment.spec?.template;
     let (mut metadata, mut spec) = (template.metadata?, template.spec?);
     let own = metadata.labels.as_mut()?;
     own.retain(|label, _| label != labels::REVISION && label != labels::NAME);
     empty_claims_for_one_writer(&mut spec, own);
     own.insert(labels::JOB.to_owned(), "run".to_owned());
     metadata.generate_name = Some(format!("{}-run-", own.get(labels::OWNER_NAME)?));
-    metadata.owner_references = deployment.metadata.owner_references;
+    metadata.owner_references = Some(owners);
     for owner in metadata.owner_references.iter_mut().flatten() {
         owner.block_owner_deletion = None;
     }

@@ -35,25 +35,29 @@ pub(crate) async fn run(verb: &Release, connection: &Connection) -> Result<(), F
     command::run(&request, target, &cluster).await
 }
 
-/// Name of the Deployment that gets the requests or the jobs of a service or a worker pool.
-pub(crate) async fn active_revision(name: &str, cluster: &Cluster) -> Result<String, Failure> {
+/// The revision that gets the requests or the jobs of a service or a worker pool, or will be the first to get them.
+pub(crate) struct ActiveRevision {
+    /// Of its ControllerRevision, and of its Deployment.
+    pub(crate) name: String,
+    /// Before that it may have no Deployment, for example after its migration has failed.
+    pub(crate) has_started: bool,
+}
+
+pub(crate) async fn active_revision(
+    name: &str,
+    cluster: &Cluster,
+) -> Result<ActiveRevision, Failure> {
     let target = target::find(name, cluster).await?;
-    let has_started = target
-        .record
-        .release
-        .as_ref()
-        .is_none_or(|release| !release.is_first());
-    match target
-        .record
-        .active_revision
-        .as_ref()
-        .filter(|_| has_started)
-    {
-        Some(revision) => Ok(format!("{}-{revision}", target.name())),
-        None => Err(Failure::NotReady(format!(
-            "{} has not started: `orlop why {}` says why",
+    let release = target.record.release.as_ref();
+    let Some(revision) = &target.record.active_revision else {
+        return Err(Failure::NotReady(format!(
+            "{} has no revision: `orlop why {}` says why",
             target.title(),
             target.name()
-        ))),
-    }
+        )));
+    };
+    Ok(ActiveRevision {
+        name: format!("{}-{revision}", target.name()),
+        has_started: release.is_none_or(|release| !release.is_first()),
+    })
 }

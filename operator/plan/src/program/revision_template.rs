@@ -20,6 +20,12 @@ use super::{
 };
 use crate::{Kind, Object, ObjectName, Observed, isolation::flows, kube::labels};
 
+/// The pods that a stored revision has or will have. `None` if the object is damaged.
+#[must_use]
+pub fn pod_of_revision(stored: &ControllerRevision) -> Option<PodTemplateSpec> {
+    Template::stored(stored).map(|template| template.running_pod())
+}
+
 /// The pod template of a revision.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Template {
@@ -128,6 +134,10 @@ impl Template {
         else {
             return None;
         };
+        Self::stored(object)
+    }
+
+    fn stored(object: &ControllerRevision) -> Option<Self> {
         let data = &object.data.as_ref()?.0;
         let migration = data.get(MIGRATION).cloned();
         let copies = data.get(StoredCopies::KEY).cloned();
