@@ -1,7 +1,9 @@
-//! Generated secrets and volumes belong to their names, so a renamed one hides the data of the old name.
+//! Generated secrets and volumes belong to their names, so a renamed one hides the data of the old name. A host
+//! name that moves takes running pods to other data.
 
 use orlop_crds::{
     AppPlatformSpec,
+    app_platform::HostName,
     pod::{SharedFolder, Volume},
 };
 use orlop_plan::Object;
@@ -53,7 +55,27 @@ fn of_application(before: &AppPlatformSpec, after: &AppPlatformSpec) -> Vec<Stri
     let volume = renamed(|spec| spec.volumes.iter().map(|volume| &volume.name).collect()).map(|(old, new)| {
         format!("the volume '{new}' does not get the files of the removed '{old}', whose claim stays and gets no more backups")
     });
-    secret.into_iter().chain(volume).collect()
+    let hosts = after
+        .host_names
+        .iter()
+        .filter_map(|host| moved_host(before, host));
+    secret.into_iter().chain(volume).chain(hosts).collect()
+}
+
+/// One name in DNS cannot lead old pods to one data service and new pods to another.
+fn moved_host(before: &AppPlatformSpec, host: &HostName) -> Option<String> {
+    let old = before
+        .host_names
+        .iter()
+        .find(|old| old.name == host.name)?
+        .component();
+    let (name, new) = (&host.name, host.component());
+    let has_password = before.databases.iter().any(|tier| tier.name == old)
+        || before.caches.iter().any(|tier| tier.name == old)
+        || before.brokers.iter().any(|tier| tier.name == old);
+    (has_password && old != new).then(|| {
+        format!("the host name '{name}' moves from '{old}' to '{new}' at once, so pods with the password of '{old}' fail until they are replaced: give '{new}' another host name to avoid that")
+    })
 }
 
 #[cfg(test)]
@@ -82,6 +104,18 @@ mod tests {
             )),
             "/media moves from 'web-media' to 'shop.files/media', and its files are not copied"
         );
+    }
+
+    #[test]
+    fn a_host_name_that_leaves_a_data_service_gets_a_warning() {
+        let leading_to = |component: &str| -> AppPlatformSpec {
+            let databases = ["old", "new"].map(|name| json!({"name": name, "postgres": {}}));
+            let hosts = json!([{"name": "db", "component": component}]);
+            serde_json::from_value(json!({"databases": databases, "hostNames": hosts})).unwrap()
+        };
+        let warning = |from, to| of_application(&leading_to(from), &leading_to(to)).concat();
+        assert!(warning("old", "new").starts_with("the host name 'db' moves from 'old' to 'new'"));
+        assert_eq!(warning("old", "old") + &warning("a-service", "new"), "");
     }
 
     #[test]
