@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::{
     client::Client,
-    support::{postgres::Postgres, proxy::Proxy},
+    support::{postgres::Postgres, proxy::Proxy, until},
     test_server::{TestServer, config, count, database, types},
 };
 
@@ -94,14 +94,14 @@ async fn a_server_that_is_slow_to_answer_a_check_keeps_its_connections() {
     admin.batch_execute(remember).await.unwrap();
     let connections = count(&admin, "seen").await;
     assert!(connections > 0);
-    // The connections must be idle for some time, and their checks are then late.
-    tokio::time::sleep(Duration::from_millis(1100)).await;
-    proxy.hold_requests(true, b"");
-    let release = async {
-        tokio::time::sleep(Duration::from_millis(400)).await;
-        proxy.hold_requests(false, b"");
-    };
-    tokio::join!(use_all_connections(server.api), release);
+    let recently_used =
+        "seen join pg_stat_activity using (pid) where state_change > now() - interval '1 second'";
+    until("the connections need a check", async || {
+        count(&admin, recently_used).await == 0
+    })
+    .await;
+    proxy.delay_requests(Duration::from_millis(350));
+    server.api.get("/api/warehouses").await.expect(200);
     let kept = count(&admin, "seen join pg_stat_activity using (pid)").await;
     assert_eq!(kept, connections);
 }

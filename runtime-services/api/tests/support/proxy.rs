@@ -38,6 +38,8 @@ struct State {
     holds_requests: bool,
     /// Time that a new connection waits before it reaches the server.
     login_delay: Duration,
+    /// Time that each request waits before it reaches the server.
+    request_delay: Duration,
     /// Bytes that each client gets when they change.
     notice: &'static [u8],
 }
@@ -86,6 +88,11 @@ impl Proxy {
         self.state.send_modify(|state| state.login_delay = delay);
     }
 
+    /// Makes all requests slow, as on a server that is overloaded.
+    pub(crate) fn delay_requests(&self, delay: Duration) {
+        self.state.send_modify(|state| state.request_delay = delay);
+    }
+
     /// Holds back requests or releases them, and sends a new `notice` to each client.
     pub(crate) fn hold_requests(&self, holds: bool, notice: &'static [u8]) {
         self.state.send_modify(|state| {
@@ -125,6 +132,10 @@ async fn send(
 ) {
     let mut buffer = vec![0; 64 * 1024];
     while let Ok(length @ 1..) = client.read(&mut buffer).await {
+        let delay = state.borrow().request_delay;
+        if !delay.is_zero() {
+            tokio::time::sleep(delay).await;
+        }
         let is_passable = |state: &State| !state.holds_requests && state.frozen <= number;
         let is_open = state.wait_for(is_passable).await.is_ok();
         if !is_open || server.write_all(&buffer[..length]).await.is_err() {
