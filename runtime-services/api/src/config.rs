@@ -94,6 +94,12 @@ pub struct Administrator {
     pub password: String,
 }
 
+impl std::fmt::Debug for Administrator {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Administrator").finish_non_exhaustive()
+    }
+}
+
 impl Args {
     /// The RabbitMQ for events, if there is one.
     ///

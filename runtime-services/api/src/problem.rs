@@ -326,6 +326,7 @@ impl From<StoreError> for Problem {
                 "This Idempotency-Key was used with another body.",
             ),
             StoreError::Undeclared { .. } => Self::new(StatusCode::CONFLICT, "conflict", sentence(&error.to_string())),
+            StoreError::ConstraintInUse(_) => Self::unavailable(&sentence(&error.to_string())),
             StoreError::Unavailable(cause) | StoreError::Disconnected(cause) => Self {
                 cause: Some(cause),
                 ..Self::unavailable("The database is not available.")

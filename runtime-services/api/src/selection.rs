@@ -168,17 +168,6 @@ impl Selection {
         })
     }
 
-    pub(crate) fn without_related(&self) -> Self {
-        let members = self
-            .outputs
-            .iter()
-            .filter(|it| matches!(it, Output::Member(_)));
-        Self {
-            outputs: members.cloned().collect(),
-            form: self.form,
-        }
-    }
-
     /// Whether it needs no other row.
     pub(crate) fn is_flat(&self) -> bool {
         self.related().next().is_none()

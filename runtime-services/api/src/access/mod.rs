@@ -19,7 +19,7 @@ use crate::{
     predicate::{Condition, Link, Predicate},
     request::{Fault, Rejection},
     selection::Selection,
-    sql::schema::Schema,
+    sql::schema::{Schema, TableColumn},
     value::Value,
 };
 pub(crate) use caller::{Caller, Identity};
@@ -127,7 +127,7 @@ impl Access<'_> {
     }
 
     /// Finds a member that the caller selects, or filters or sorts by. An `Enum` also has the values
-    /// of other revisions, so that a filter finds the rows that still have them.
+    /// of other revisions, or all if it was a `Text`, so that a filter finds the rows that still have them.
     ///
     /// # Errors
     /// If the caller cannot read it.
@@ -138,16 +138,9 @@ impl Access<'_> {
         }
         let mut member = member::named(declared, name);
         if let Some(Member { kind, column, .. }) = &mut member
-            && let Some(values) = enum_values(kind)
             && let Some(recorded) = self.policy.record.column(&declared.table, column)
         {
-            let others: Vec<_> = recorded
-                .values
-                .iter()
-                .filter(|value| !values.contains(value))
-                .cloned()
-                .collect();
-            values.extend(others);
+            admit_stored_values(kind, recorded);
         }
         Ok(member)
     }
@@ -350,11 +343,19 @@ impl Access<'_> {
     }
 }
 
-fn enum_values(kind: &mut Kind) -> Option<&mut Vec<String>> {
+fn admit_stored_values(kind: &mut Kind, recorded: &TableColumn) {
     match kind {
-        Kind::Enum { values } => Some(values),
-        Kind::List(item) => enum_values(item),
-        _ => None,
+        // Filters ignore the length.
+        Kind::Enum { .. } if recorded.has_any_text => *kind = Kind::Text { max_length: 0 },
+        Kind::Enum { values } => {
+            let others = recorded
+                .values
+                .iter()
+                .filter(|value| !values.contains(value));
+            values.extend(others.cloned().collect::<Vec<_>>());
+        }
+        Kind::List(item) => admit_stored_values(item, recorded),
+        _ => (),
     }
 }
 

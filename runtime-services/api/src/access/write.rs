@@ -235,7 +235,7 @@ impl Access<'_> {
         of_claim(&column.kind, claim)
     }
 
-    /// The rows that exist for the caller: it can change and refer to no others.
+    /// The rows that exist for the caller: it can change no others, and needs `Refer` to refer to them.
     ///
     /// An API without tokens can have types that nobody reads. Knowing an id is enough there.
     fn known(self, entity: EntityId) -> Predicate {
@@ -261,9 +261,16 @@ impl Access<'_> {
                 ids.entry((entity, at, *to)).or_default().insert(*id);
             }
         }
-        let checks = ids.into_iter().map(|((entity, at, to), ids)| Check {
-            predicate: Predicate::exist(to, ids.into_iter().collect(), self.known(to)),
-            refusal: Refusal::Reference(entity, at),
+        let checks = ids.into_iter().map(|((entity, at, to), ids)| {
+            let declared = self.model.entity(entity);
+            // A part changes its parent, so `Refer` is not enough for that relation.
+            let is_parent = declared.parent.as_ref() == Some(&declared.columns[at].name);
+            let unread = self.rule(to, Action::Refer).filter(|_| !is_parent);
+            let allowed = Predicate::any(unread.into_iter().chain([self.known(to)]));
+            Check {
+                predicate: Predicate::exist(to, ids.into_iter().collect(), allowed),
+                refusal: Refusal::Reference(entity, at),
+            }
         });
         checks.collect()
     }

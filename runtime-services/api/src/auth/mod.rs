@@ -42,6 +42,7 @@ const VERIFIED_MAX: usize = 10_000;
 pub(crate) struct Auth {
     issuers: Vec<Arc<Issuer>>,
     pub(crate) users: Option<Users>,
+    administrator: Option<Administrator>,
     needed_claims: BTreeSet<String>,
     /// Callers by the hashes of their tokens, with the end of their entries.
     verified: RwLock<HashMap<[u8; 32], (Caller, u64)>>,
@@ -78,12 +79,15 @@ impl Auth {
         Ok(Some(Self {
             issuers: issuers.collect::<Result<_, _>>()?,
             users,
+            administrator: administrator
+                .filter(|_| auth.administrator_secret_name.is_some())
+                .cloned(),
             needed_claims: token::needed_claims(&policy.model),
             verified: RwLock::default(),
         }))
     }
 
-    /// Keeps all keys current, and deletes what has expired. It never returns.
+    /// Keeps all keys current and an administrator in place, and deletes what has expired. It never returns.
     pub(crate) async fn maintain(&self) {
         let issuers = async {
             loop {
@@ -96,7 +100,12 @@ impl Auth {
                 users.maintain().await;
             }
         };
-        futures::join!(issuers, own);
+        let administrator = async {
+            if let (Some(users), Some(values)) = (&self.users, &self.administrator) {
+                Box::pin(users.keep_administrator(values)).await;
+            }
+        };
+        futures::join!(issuers, own, administrator);
     }
 
     /// The caller of a request with this header `Authorization`. Other schemes than `Bearer` are

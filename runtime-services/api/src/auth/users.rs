@@ -223,6 +223,18 @@ impl Users {
         Ok(())
     }
 
+    /// Creates the first administrator again if a restore has gone back to before it. It never returns.
+    pub(super) async fn keep_administrator(&self, values: &Administrator) {
+        loop {
+            self.store().tables_changed().await;
+            while let Err(error) = self.create_administrator(Some(values)).await {
+                let error = format!("{error:#}");
+                tracing::warn!(error, "failed to check for an administrator; trying again");
+                tokio::time::sleep(RELOAD).await;
+            }
+        }
+    }
+
     /// Reads the keys again and again, and deletes what has expired. It never returns.
     pub(super) async fn maintain(&self) {
         loop {

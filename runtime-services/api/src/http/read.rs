@@ -9,7 +9,7 @@ use orlop_contract::types::EntityId;
 use serde_json::{Map, Value as Json, json};
 use uuid::Uuid;
 
-use super::{Api, Call, header_value, response};
+use super::{Api, Call, header_text, header_value, response};
 use crate::{
     cdn::Keys,
     problem::Problem,
@@ -34,7 +34,14 @@ impl Api {
         let selection = include::parse(access, self.bounds, entity, included.as_deref())?;
         self.bounds.check_cost(selection.cost())?;
         let (row, lookup) = self.store.one(&rows, id, &selection).await?;
-        let tag = self.store.tag(entity, &selection, &row);
+        // Clients and CDNs keep what they have stored before an upgrade.
+        let released =
+            header_text(&call.head.headers, header::IF_NONE_MATCH.as_str()).and_then(|known| {
+                self.store
+                    .released_tag(entity, &selection, &row)
+                    .filter(|tag| known.contains(tag))
+            });
+        let tag = released.unwrap_or_else(|| row.tag());
         let mut response = response::read(&call.head.headers, &tag, row.json);
         if let Some(lookup) = lookup {
             let status = HeaderValue::from_static(lookup.header());

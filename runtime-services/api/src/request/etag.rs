@@ -5,11 +5,11 @@ use ring::digest::{SHA256, digest};
 /// Maximum number of tags in one header.
 const TAGS_MAX: usize = 16;
 
-/// Tag of an object: `"<version>-<fingerprint>"`. The version identifies the state of the row. The
-/// fingerprint identifies its representation, because another revision of the API may return other
-/// members.
-pub(crate) fn of_object(version: i64, fingerprint: &str) -> String {
-    format!("\"{version}-{fingerprint}\"")
+/// Tag of an object: `"<version>-<hash of the JSON>"`. `If-Match` compares only the version, because other callers
+/// and revisions get other members. The version alone does not identify the content: after a restore or an import, it
+/// counts again from an earlier number.
+pub(crate) fn of_object(version: i64, json: &[u8]) -> String {
+    format!("\"{version}-{}\"", fingerprint(json))
 }
 
 /// Tag of a whole response body.
@@ -122,9 +122,9 @@ mod tests {
 
     #[test]
     fn if_none_match_finds_strong_and_weak_tags() {
-        let tag = of_object(3, "00ff");
-        assert!(matches("\"x\", W/\"3-00ff\"", &tag));
-        assert!(matches("*", &tag));
-        assert!(!matches("\"3-00fe\"", &tag));
+        let tag = "\"3-00ff\"";
+        assert!(matches("\"x\", W/\"3-00ff\"", tag));
+        assert!(matches("*", tag));
+        assert!(!matches("\"3-00fe\"", tag));
     }
 }

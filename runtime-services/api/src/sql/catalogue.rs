@@ -31,6 +31,8 @@ select json_strip_nulls(json_build_object(
             'to', target.relname, 'isValidated', convalidated) order by pg_constraint.oid)
         from pg_constraint join relations t on t.oid = conrelid
         join pg_class target on target.oid = confrelid where contype = 'f'),
+    'triggers', (select json_agg(tgname order by tgname) from pg_trigger join relations t on t.oid = tgrelid
+        where tgname like 'orlop%'),
     'collations', (select json_agg(collname) from pg_collation
         where collnamespace = (select oid from pg_namespace where nspname = $1) and collname like 'orlop%')
 ))::text";
@@ -43,6 +45,7 @@ pub(crate) struct Catalogue {
     /// The table of each index. An index whose construction has not ended is left out.
     pub(crate) indexes: BTreeMap<String, String>,
     pub(crate) references: Vec<Reference>,
+    pub(super) triggers: BTreeSet<String>,
     collations: BTreeSet<String>,
 }
 

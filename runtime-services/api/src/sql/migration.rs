@@ -55,6 +55,9 @@ pub(crate) fn plan(
     for (name, table) in &declared.tables {
         plan.table(name, table);
     }
+    let trigger = declared.trigger.iter();
+    let missing = trigger.filter(|trigger| !catalogue.triggers.contains(&trigger.name));
+    plan.steps.tables.extend(missing.map(Step::create_trigger));
     if !plan.refusals.is_empty() {
         return Err(plan.refusals);
     }
@@ -214,6 +217,7 @@ impl Plan<'_> {
         };
         if let Some(recorded) = recorded {
             merged.nullable &= recorded.nullable;
+            merged.has_any_text |= recorded.has_any_text && !declared.values.is_empty();
             merged.values.extend(recorded.values.iter().cloned());
         }
         if recorded != Some(&merged) {

@@ -11,6 +11,7 @@ mod rows;
 pub(crate) mod schema;
 pub(crate) mod select;
 pub(crate) mod text;
+pub(crate) mod verified;
 pub(crate) mod write;
 
 use orlop_contract::types::{Kind, Model};

@@ -7,7 +7,7 @@ use orlop_contract::types::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{key_prefix, text};
+use super::{key_prefix, text, verified::Trigger};
 use crate::request::etag;
 
 /// All tables of one API.
@@ -20,6 +20,8 @@ pub(crate) struct Schema {
     /// The locales that need a collation.
     #[serde(skip)]
     pub(crate) locales: BTreeSet<String>,
+    #[serde(skip)]
+    pub(crate) trigger: Option<Trigger>,
 }
 
 /// Table without the columns that every table has.
@@ -42,6 +44,9 @@ pub(crate) struct TableColumn {
     /// Values of an `Enum`. The record has those of all revisions, because rows may still have them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) values: BTreeSet<String>,
+    /// Whether it is a `Text`. In the record, it stays true after a change to an `Enum`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_any_text: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -132,7 +137,11 @@ impl Schema {
             .filter_map(Entity::search_index)
             .map(|_| text::NEUTRAL.to_owned());
         let locales = of_columns.chain(of_searches).collect();
-        Self { tables, locales }
+        Self {
+            tables,
+            locales,
+            trigger: entities().find_map(Trigger::of),
+        }
     }
 
     pub(crate) fn column(&self, table: &str, column: &str) -> Option<&TableColumn> {
@@ -301,6 +310,7 @@ fn table_column(model: &Model, column: &Column) -> TableColumn {
         default: column.default.as_ref().map(literal),
         references,
         values,
+        has_any_text: matches!(column.kind.item(), Kind::Text { .. }),
     }
 }
 

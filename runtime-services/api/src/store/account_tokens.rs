@@ -23,7 +23,7 @@ use crate::{
     predicate::Predicate,
     request::body::Change,
     selection::Selection,
-    sql::select,
+    sql::{select, verified},
     value::Value,
 };
 
@@ -180,9 +180,13 @@ impl Store {
             )
             .await?;
         let members = user.ok_or(StoreError::NotFound)?.members()?;
+        let has_last_word = change_of(VERIFIED_FIELD).is_some();
+        if has_last_word {
+            transaction.batch_execute(verified::SUSPEND).await?;
+        }
         let unverified = self
             .position(entity, VERIFIED_FIELD)
-            .filter(|_| change_of(VERIFIED_FIELD).is_none());
+            .filter(|_| !has_last_word);
         let all = changes
             .iter()
             .cloned()

@@ -38,6 +38,10 @@ pub(crate) enum StoreError {
         constraint: String,
         conflict: &'static str,
     },
+    #[error(
+        "the removed constraint `{0}` refuses this write, and cannot be dropped before a long transaction such as pg_dump has ended"
+    )]
+    ConstraintInUse(String),
     /// The request had no effect and can be repeated on another connection. Code that runs after a
     /// commit was sent must use [`Self::unrepeatable`].
     #[error("there is no connection to the primary")]

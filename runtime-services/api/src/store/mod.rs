@@ -31,7 +31,7 @@ use orlop_contract::{
     api::CacheClass,
     types::{EntityId, Model},
 };
-use tokio::time::Instant;
+use tokio::{sync::Notify, time::Instant};
 use uuid::Uuid;
 
 use crate::{
@@ -68,6 +68,12 @@ pub(crate) struct Row {
     pub(crate) json: Bytes,
 }
 
+impl Row {
+    pub(crate) fn tag(&self) -> String {
+        etag::of_object(self.version, &self.json)
+    }
+}
+
 /// Tables of one API.
 #[derive(Debug)]
 pub(crate) struct Store {
@@ -83,6 +89,7 @@ pub(crate) struct Store {
     purges: Option<Queue>,
     constraints: Constraints,
     revision: Arc<Revision>,
+    tables_changed: Arc<Notify>,
     /// By entity.
     representations: Vec<Representation>,
 }
@@ -92,7 +99,6 @@ pub(crate) struct Store {
 struct Representation {
     members: usize,
     /// Changes when the same row is returned with other members.
-    fingerprint: String,
     format: RowFormat,
     class: Option<CacheClass>,
 }
@@ -116,6 +122,7 @@ impl Store {
             users: auth.and_then(|auth| auth.users_in(&model)),
             constraints: Constraints::of(&model),
             revision: Arc::clone(&tables.revision),
+            tables_changed: Arc::clone(&tables.changed),
             representations,
             model,
             servers,
@@ -126,13 +133,22 @@ impl Store {
         }
     }
 
-    /// Entity tag of an object.
-    pub(crate) fn tag(&self, entity: EntityId, selection: &Selection, row: &Row) -> String {
-        if self.is_plain(entity, selection) {
-            return etag::of_object(row.version, &self.representation(entity).fingerprint);
-        }
-        // Included objects change without a new version, and other callers get other fields.
-        etag::of_object(row.version, &etag::fingerprint(&row.json))
+    /// The tag that released versions give this object, unless it is the same as today. It has no hash of the content.
+    pub(crate) fn released_tag(
+        &self,
+        entity: EntityId,
+        selection: &Selection,
+        row: &Row,
+    ) -> Option<String> {
+        let format = self.representation(entity).format.0;
+        self.is_plain(entity, selection)
+            .then(|| format!("\"{}-{format:016x}\"", row.version))
+    }
+
+    /// Ends when the tables can be used again after a change that may have replaced their rows, such as a restore.
+    /// It wakes only one caller.
+    pub(crate) async fn tables_changed(&self) {
+        self.tables_changed.notified().await;
     }
 
     /// Whether a selection of REST has just the members that all readers get.
@@ -188,7 +204,6 @@ fn representation(config: &Config, model: &Model, id: EntityId) -> Representatio
     let text = select::representation(model, &rows, &selection).text;
     Representation {
         members: selection.outputs.len(),
-        fingerprint: etag::fingerprint(text.as_bytes()),
         format: RowFormat(etag::hash(text.as_bytes())),
         class,
     }

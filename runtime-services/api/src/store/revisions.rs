@@ -14,7 +14,7 @@ use std::{
 
 use deadpool_postgres::Client;
 use tokio::time::Instant;
-use tokio_postgres::{Error, types::Type};
+use tokio_postgres::{Error, error::SqlState, types::Type};
 
 use super::StoreError;
 use crate::{request::etag, sql::schema::Schema};
@@ -23,6 +23,10 @@ pub(super) const SCHEMA: &str = include_str!("revisions.sql");
 
 /// Time in which all processes announce themselves again after a failover. They try every 2 s.
 const RETURN: Duration = Duration::from_secs(10);
+
+/// All statements on both tables wait behind one that drops a foreign key. So it gives up soon if a long transaction
+/// such as `pg_dump` is before it.
+const SHORT_WAIT: &str = "set local lock_timeout = '300ms'; ";
 
 /// The revision of this process.
 #[derive(Debug)]
@@ -111,7 +115,17 @@ impl Revision {
             statement,
             "dropping a constraint that no running revision declares"
         );
-        client.batch_execute(statement).await?;
-        Ok(true)
+        // An index is dropped concurrently, which blocks nobody and is not possible in a transaction.
+        let limit = if statement.starts_with("drop index") {
+            ""
+        } else {
+            SHORT_WAIT
+        };
+        match client.batch_execute(&format!("{limit}{statement}")).await {
+            Err(error) if error.code() == Some(&SqlState::LOCK_NOT_AVAILABLE) => {
+                Err(StoreError::ConstraintInUse(name.to_owned()))
+            }
+            result => Ok(result.map(|()| true)?),
+        }
     }
 }

@@ -34,6 +34,8 @@ pub(crate) struct Tables {
     settings: ApiConfig,
     declared: Schema,
     pub(crate) revision: Arc<Revision>,
+    /// Notified when the tables can be used again after a new session or another catalogue.
+    pub(super) changed: Arc<Notify>,
 }
 
 /// The session that reads the catalogue and holds the lock of the revision.
@@ -42,6 +44,8 @@ pub(crate) struct Watch {
     session: Option<ClientWrapper>,
     /// Number of sessions so far. Each may lead to other data, such as that of a restore.
     sessions: u64,
+    /// The session and the catalogue of the start, or of the last notice in `Tables::changed`.
+    known: Option<(u64, Catalogue)>,
 }
 
 impl Tables {
@@ -52,6 +56,7 @@ impl Tables {
             settings: settings.clone(),
             revision: Arc::new(Revision::new(&settings.schema, &declared)?),
             declared,
+            changed: Arc::default(),
         })
     }
 
@@ -69,7 +74,8 @@ impl Tables {
                 let record =
                     migrate(&self.pool, &self.settings, &self.declared, Occasion::Start).await?;
                 // A new schema had no table for the announcement.
-                self.look(watch).await?;
+                let catalogue = self.look(watch).await?;
+                watch.known = Some((watch.sessions, catalogue));
                 Ok::<_, MigrateError>(record)
             };
             match attempt.await {
@@ -88,11 +94,11 @@ impl Tables {
     /// gets the result of each reading. It is not called while the database is away, because requests
     /// then wait for a failover or get answers from the cache.
     pub(crate) async fn maintain(&self, watch: Watch, can_answer: impl Fn(bool)) -> MigrateError {
-        let changed = Notify::new();
+        let needs_repair = Notify::new();
         // The readings go on during a repair, which can take hours for an index.
         tokio::select! {
-            never = self.notice_changes(watch, can_answer, &changed) => match never {},
-            refusal = self.repair(&changed) => refusal,
+            never = self.notice_changes(watch, can_answer, &needs_repair) => match never {},
+            refusal = self.repair(&needs_repair) => refusal,
         }
     }
 
@@ -100,7 +106,7 @@ impl Tables {
         &self,
         mut watch: Watch,
         can_answer: impl Fn(bool),
-        changed: &Notify,
+        needs_repair: &Notify,
     ) -> Infallible {
         let (mut previous, mut repaired, mut is_failing) = (None, None, false);
         loop {
@@ -121,20 +127,25 @@ impl Tables {
                 }
             };
             is_failing = false;
-            can_answer(catalogue.can_answer(&self.declared));
+            let is_usable = catalogue.can_answer(&self.declared);
+            can_answer(is_usable);
             let seen = Some((watch.sessions, catalogue));
             // Whoever changes the tables with several statements can finish first.
             if seen == previous && seen != repaired {
                 repaired.clone_from(&seen);
-                changed.notify_one();
+                needs_repair.notify_one();
+            }
+            if is_usable && seen == previous && seen != watch.known {
+                watch.known.clone_from(&seen);
+                self.changed.notify_one();
             }
             previous = seen;
         }
     }
 
-    async fn repair(&self, changed: &Notify) -> MigrateError {
+    async fn repair(&self, needs_repair: &Notify) -> MigrateError {
         loop {
-            changed.notified().await;
+            needs_repair.notified().await;
             match migrate(&self.pool, &self.settings, &self.declared, Occasion::Repair).await {
                 Ok(_) => {}
                 Err(refusal @ MigrateError::Refused(_)) => return refusal,
@@ -144,7 +155,7 @@ impl Tables {
                         "failed to repair the tables; trying again"
                     );
                     sleep(PAUSE.1).await;
-                    changed.notify_one();
+                    needs_repair.notify_one();
                 }
             }
         }

@@ -8,8 +8,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use bytes::Bytes;
 use deadpool_postgres::{Client, Transaction};
 use tokio::time::Instant;
+use uuid::Uuid;
 
-use super::{Store, StoreError, commit::Commit, idempotency::IdempotentRequest};
+use super::{Row, Store, StoreError, commit::Commit, idempotency::IdempotentRequest};
 use crate::{
     cache::{Invalidation, Key},
     request::write::Write,
@@ -46,6 +47,16 @@ pub(crate) struct Outcome {
     pub(crate) tag: String,
     /// The selected values of the object, or the id of a deleted one.
     pub(crate) json: Bytes,
+}
+
+impl Outcome {
+    pub(super) fn created(collection: &str, id: Uuid, row: Row) -> Self {
+        Self {
+            location: Some(format!("{collection}/{id}")),
+            tag: row.tag(),
+            json: row.json,
+        }
+    }
 }
 
 #[derive(Debug)]
@@ -99,7 +110,11 @@ impl Store {
                     let (row, commit) = inserted?;
                     current.store(usize::MAX, Ordering::Relaxed);
                     self.finish(client, deadline, commit, None).await?;
-                    return Ok(vec![self.created(creation, &batch.collection, row)]);
+                    return Ok(vec![Outcome::created(
+                        &batch.collection,
+                        creation.object.id,
+                        row,
+                    )]);
                 }
             }
         }

@@ -83,16 +83,7 @@ impl Store {
             )
             .await?;
         }
-        Ok(self.created(creation, collection, row))
-    }
-
-    pub(super) fn created(&self, creation: &Creation, collection: &str, row: Row) -> Outcome {
-        let Creation { object, answer, .. } = creation;
-        Outcome {
-            location: Some(format!("{collection}/{}", object.id)),
-            tag: self.tag(object.entity, &answer.without_related(), &row),
-            json: row.json,
-        }
+        Ok(Outcome::created(collection, object.id, row))
     }
 
     /// Updates the object of `target` if the access rules and the precondition allow it.
@@ -137,7 +128,7 @@ impl Store {
         self.purge(transaction, entity, &[id]).await?;
         let row = self.answer(transaction, entity, first, answer).await?;
         Ok(Outcome {
-            tag: self.tag(entity, answer, &row),
+            tag: row.tag(),
             json: row.json,
             ..Outcome::default()
         })

@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use crate::{
-    support::postgres::Postgres,
-    test_server::{TestServer, execute, protected},
+    support::{postgres::Postgres, until},
+    test_server::{TestServer, count, database, execute, protected},
     user::User,
 };
 
@@ -157,4 +157,49 @@ async fn an_import_adds_no_part_to_a_foreign_object_and_an_upsert_finds_none_by_
     let upsert = "/recipes/upsert?index=code";
     cook.post(upsert, &json!({"code": "b"})).await.expect(403);
     owner.post(upsert, &json!({"code": "a"})).await.expect(200);
+}
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn an_object_that_is_imported_again_with_other_content_has_another_tag() {
+    let postgres = Postgres::start().await;
+    let (_server, owner) = start(&postgres).await;
+    let id = owner.create("/teams", &json!({"zone": 1})).await;
+    let path = format!("/teams/{id}");
+    let before = owner.get(&path).await.expect(200);
+    let known = [("if-none-match", before.header("etag"))];
+    owner
+        .send("GET", &path, &known, &Value::Null)
+        .await
+        .expect(304);
+    owner
+        .send("DELETE", &path, &[("if-match", "*")], &Value::Null)
+        .await
+        .expect(204);
+    owner
+        .post("/teams/import", &json!({"items": [{"id": id, "zone": 2}]}))
+        .await
+        .expect(200);
+    let after = owner.send("GET", &path, &known, &Value::Null).await;
+    assert_eq!(after.expect(200).json()["zone"], 2);
+}
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn the_first_administrator_returns_after_a_restore_to_before_it() {
+    let postgres = Postgres::start().await;
+    let (server, _) = start(&postgres).await;
+    let restore = "delete from \"user\";
+        select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'orlop-api'";
+    execute(&postgres, restore).await;
+    let database = database(&postgres).await;
+    until("there is an administrator", async || {
+        count(&database, "\"user\" where role = 'admin'").await == 1
+    })
+    .await;
+    User::administrator(server.api)
+        .await
+        .get("/users")
+        .await
+        .expect(200);
 }

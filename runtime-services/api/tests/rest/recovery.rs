@@ -332,3 +332,39 @@ async fn a_corrected_address_gets_its_token_and_that_works_once_also_for_a_verif
     user.post("/auth/verify", &proof).await.expect(204);
     user.post("/auth/verify", &proof).await.expect(422);
 }
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn an_address_that_a_revision_without_verification_has_changed_is_unverified() {
+    let (postgres, server) = start().await;
+    let (_, path) = sign_up(server.api, ADDRESS).await;
+    let earlier = TestServer::ready(&postgres, None, protected(&json!({}))).await;
+    let (verifying, undone) = (
+        User::administrator(server.api).await,
+        User::administrator(earlier.api).await,
+    );
+    for (caller, change, is_verified) in [
+        (&verifying, json!({"emailVerified": true}), true),
+        (
+            &verifying,
+            json!({"email": "known@shop.example", "emailVerified": true}),
+            true,
+        ),
+        (&undone, json!({"team": "north"}), true),
+        (&undone, json!({"email": "foreign@shop.example"}), false),
+    ] {
+        caller.patch(&path, &change).await.expect(200);
+        assert_eq!(
+            verifying.get(&path).await.json()["emailVerified"],
+            is_verified,
+            "{change}"
+        );
+    }
+
+    server.end(&postgres, 1).await;
+    execute(&postgres, "alter table \"user\" drop column email_verified").await;
+    undone
+        .patch(&path, &json!({"email": ADDRESS}))
+        .await
+        .expect(200);
+}

@@ -175,3 +175,50 @@ async fn rows_with_a_removed_value_of_an_enum_are_found_and_paged_but_get_no_com
         .await
         .expect(422);
 }
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn the_texts_of_a_field_that_has_become_an_enum_are_found() {
+    let postgres = Postgres::start().await;
+    let with = |field: Value| json!([{"name": "Task", "fields": [field]}]);
+    let blue = start(&postgres, &with(json!({"name": "state", "type": "Text"}))).await;
+    let states = with(json!({"name": "state", "type": "Enum", "values": ["done"]}));
+    start(&postgres, &states).await;
+    let (green, task) = (start(&postgres, &states).await, json!({"state": "on hold"}));
+    for _ in 0..2 {
+        blue.api.post("/api/tasks", &task).await.expect(201);
+    }
+    let found = green
+        .api
+        .all("/api/tasks?state=on+hold&sort=state&limit=1")
+        .await;
+    assert_eq!(found.len(), 2);
+    green.api.post("/api/tasks", &task).await.expect(422);
+}
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn a_constraint_that_cannot_be_dropped_during_a_dump_is_named_and_goes_after_it() {
+    let (postgres, (old, new)) = (Postgres::start().await, revisions());
+    let blue = start(&postgres, &old).await;
+    let [_, label] = whole_task(&blue, 1).await;
+    let green = start(&postgres, &new).await;
+    blue.end(&postgres, 1).await;
+    let (dump, api, twin) = (database(&postgres).await, green.api, json!({"code": 1}));
+    dump.batch_execute("begin; lock task, label in access share mode")
+        .await
+        .unwrap();
+    for (answer, constraint) in [
+        (api.delete(&label, "*").await, "task_label_id_fkey"),
+        (api.post("/api/tasks", &twin).await, "task_code_key"),
+    ] {
+        let detail = answer.expect(503).json()["detail"].to_string();
+        assert!(
+            detail.contains(constraint) && detail.contains("pg_dump"),
+            "{detail}"
+        );
+    }
+    dump.batch_execute("commit").await.unwrap();
+    api.delete(&label, "*").await.expect(204);
+    api.post("/api/tasks", &twin).await.expect(201);
+}

@@ -123,9 +123,21 @@ async fn an_api_without_auth_answers_as_the_released_ones_do() {
         .send("GET", created.header("location"), &token, "")
         .await
         .expect(200);
-    let headers = ["etag", "cache-control", "vary"].map(|name| read.header(name));
-    // Both released commits return this tag.
-    assert_eq!(headers, ["\"1-a24175bbcc362900\"", "no-cache", ""]);
+    let headers = ["cache-control", "vary"].map(|name| read.header(name));
+    assert_eq!(headers, ["no-cache", ""]);
+    // All released commits return this tag.
+    let (path, tag) = (created.header("location"), "\"1-a24175bbcc362900\"");
+    let unchanged = api
+        .send("GET", path, &[("if-none-match", tag)], "")
+        .await
+        .expect(304);
+    assert_eq!(unchanged.header("etag"), tag);
+    api.patch(path, tag, &json!({"price": "2"}))
+        .await
+        .expect(200);
+    api.send("GET", path, &[("if-none-match", tag)], "")
+        .await
+        .expect(200);
     api.get("/api/secrets").await.expect(403);
 
     // Nobody reads this type, but its objects can be referred to.

@@ -33,7 +33,8 @@ pub struct Access {
     pub roles: Vec<String>,
     /// Allowed actions. `Read` gets, lists and counts objects. `Write` includes `Create`, `Update`
     /// and `Delete`. `Import` creates objects with their own ids and times, and without events.
-    #[schemars(length(min = 1, max = 6), extend("x-kubernetes-list-type" = "set"))]
+    /// `Refer` lets a relation lead to an object that the caller cannot read.
+    #[schemars(length(min = 1, max = 7), extend("x-kubernetes-list-type" = "set"))]
     pub allow: Vec<Action>,
     /// Conditions that an object must all meet, before and after a change. Default: all objects.
     #[serde(rename = "where", default, skip_serializing_if = "Vec::is_empty")]
@@ -81,6 +82,8 @@ pub enum Action {
     Write,
     /// Create an object with its own id and times.
     Import,
+    /// Set a relation to an object by its id, without reading it.
+    Refer,
 }
 
 /// Callers that can read and write a field or a relation.

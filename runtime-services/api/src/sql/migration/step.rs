@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use crate::sql::{
     catalogue::Columns,
     schema::{Table, TableColumn, TableIndex, reference_name},
+    verified::Trigger,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -86,6 +87,14 @@ impl Step {
             table,
             &format!("add constraint \"{name}\" {key}{validation}"),
         )
+    }
+
+    pub(super) fn create_trigger(trigger: &Trigger) -> Self {
+        Self::Change {
+            table: trigger.table.clone(),
+            statement: trigger.create(),
+            recorded: Table::default(),
+        }
     }
 
     /// The check for a unique index with new columns that all have a default. Without it, the index would be

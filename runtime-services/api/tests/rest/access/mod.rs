@@ -47,6 +47,16 @@ impl Shop {
         settings.types[1]
             .indexes
             .push(serde_json::from_value(search).unwrap());
+        // Insiders can order a product that they cannot read, but add no part to a foreign order.
+        for (at, conditions) in [
+            (1, json!([{"field": "cost", "values": ["2"]}])),
+            (2, json!([])),
+        ] {
+            let rule = json!({"name": "refer", "roles": ["insider"], "allow": ["Refer"], "where": conditions});
+            settings.types[at]
+                .access
+                .push(serde_json::from_value(rule).unwrap());
+        }
         // Whoever can create an object can import it, so both must get the same answers.
         for rule in settings
             .types
@@ -112,6 +122,7 @@ impl Shop {
             json!({"sub": user(1), "roles": ["customer"], "team": "north"}),
             json!({"sub": user(0), "roles": ["Admin"]}),
             Value::Null,
+            json!({"sub": user(0), "roles": ["customer", "insider"]}),
         ]
     }
 

@@ -112,7 +112,8 @@ impl View<'_> {
         if let Some(parent) = declared.get("partOf") {
             return self.rules(text(&parent["type"]), action);
         }
-        let is_allowed = |it: &Value| it == action || (it == "Write" && action != "Read");
+        let is_allowed =
+            |it: &Value| it == action || (it == "Write" && !["Read", "Refer"].contains(&action));
         let rules = items(&declared["access"]).iter();
         rules
             .filter(|it| self.has(&it["roles"]) && items(&it["allow"]).iter().any(is_allowed))
@@ -225,7 +226,12 @@ impl View<'_> {
         let is_dangling = |it: &&Value| {
             let id = &body[text(&it["name"])];
             it.get("to").is_some_and(|to| {
-                !id.is_null() && self.rows(text(to)).iter().all(|row| row["id"] != *id)
+                let allows = |action| {
+                    self.world
+                        .target(it, body)
+                        .is_some_and(|row| self.can(text(to), action, row))
+                };
+                !(id.is_null() || allows("Read") || (it["isParent"] != true && allows("Refer")))
             })
         };
         if sent.iter().any(is_dangling) {
