@@ -1521,6 +1521,7 @@ spec:
                                   description: |-
                                     Allowed actions. `Read` gets, lists and counts objects. `Write` includes `Create`, `Update`
                                     and `Delete`. `Import` creates objects with their own ids and times, and without events.
+                                    `Refer` lets a relation lead to an object that the caller cannot read.
                                   items:
                                     description: Action of a caller.
                                     enum:
@@ -1530,8 +1531,9 @@ spec:
                                     - Delete
                                     - Write
                                     - Import
+                                    - Refer
                                     type: string
-                                  maxItems: 6
+                                  maxItems: 7
                                   minItems: 1
                                   type: array
                                   x-kubernetes-list-type: set
@@ -11019,7 +11021,7 @@ spec:
                       format: date-time
                       type: string
                     name:
-                      description: Name in `volumes`.
+                      description: Name in `volumes`. A lost volume stays in this list after it is removed there.
                       type: string
                     oldData:
                       description: >-

@@ -478,6 +478,7 @@ spec:
                                 description: |-
                                   Allowed actions. `Read` gets, lists and counts objects. `Write` includes `Create`, `Update`
                                   and `Delete`. `Import` creates objects with their own ids and times, and without events.
+                                  `Refer` lets a relation lead to an object that the caller cannot read.
                                 items:
                                   description: Action of a caller.
                                   enum:
@@ -487,8 +488,9 @@ spec:
                                   - Delete
                                   - Write
                                   - Import
+                                  - Refer
                                   type: string
-                                maxItems: 6
+                                maxItems: 7
                                 minItems: 1
                                 type: array
                                 x-kubernetes-list-type: set

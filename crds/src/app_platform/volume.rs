@@ -62,7 +62,7 @@ pub struct VolumeBackups {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct VolumeStatus {
-    /// Name in `volumes`.
+    /// Name in `volumes`. A lost volume stays in this list after it is removed there.
     pub name: String,
     /// UID of the claim, once it has had a volume. If that claim is missing, it counts as lost.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -1,7 +1,7 @@
 //! The loss of a shared volume, and the objects of its backups.
 
 use jiff::Timestamp;
-use orlop_crds::{AppPlatform, CommonStatus as _, Restore};
+use orlop_crds::{AppPlatform, CommonStatus as _, Reason, Restore};
 use orlop_plan::{Kind, Object, Observed, Write};
 use serde_json::{Value, from_value, json};
 
@@ -87,6 +87,44 @@ fn a_lost_claim_returns_only_for_a_restore_or_for_the_annotation_of_this_loss() 
     claim(shop, &with_claim("shop.files", "second"));
     assert!(shop.status.as_ref().unwrap().volumes[0].lost_at.is_some());
     assert!(claim(shop, &lost).is_null());
+}
+
+#[test]
+fn a_lost_volume_that_is_removed_and_added_again_is_still_lost() {
+    let present = with_claim("shop.more", "first");
+    for (at_removal, is_lost) in [(&Observed::default(), true), (&present, false)] {
+        let shop = &mut application();
+        created(Kind::PersistentVolumeClaim, shop, &present);
+        let entry = shop.spec.volumes.remove(1);
+        for observed in [at_removal, &Observed::default()] {
+            created(Kind::PersistentVolumeClaim, shop, observed);
+            assert_ne!(
+                shop.status.clone().unwrap().cause.unwrap().reason,
+                Reason::DataConflict
+            );
+        }
+        shop.spec.volumes.push(entry);
+        let claims = created(Kind::PersistentVolumeClaim, shop, &Observed::default());
+        assert_eq!(claims["shop.more"].is_null(), is_lost);
+    }
+}
+
+#[test]
+fn the_backup_server_of_a_removed_volume_keeps_its_connections_until_it_is_gone() {
+    let shop = &mut application();
+    let mut server =
+        created(Kind::Deployment, shop, &Observed::default())["shop-more-files-backup"].take();
+    server["metadata"]["uid"] = json!("uid-2");
+    let running = Observed {
+        children: vec![Object::from_value(Kind::Deployment, server).unwrap()],
+        ..Observed::default()
+    };
+    let declared = shop.status.clone().unwrap().flows;
+    shop.spec.volumes.remove(1);
+    for (observed, keeps_all) in [(&running, true), (&Observed::default(), false)] {
+        created(Kind::Deployment, shop, observed);
+        assert_eq!(shop.status.clone().unwrap().flows == declared, keeps_all);
+    }
 }
 
 #[test]

@@ -76,12 +76,7 @@ impl Reconcile for AppPlatform {
         let copies = rollout::secret_names(&platform.application, observed);
         let mut all = ObjectName::secrets(declared.chain(copies));
         all.extend(jobs::claim_names(platform));
-        all.extend(
-            platform
-                .volumes
-                .iter()
-                .flat_map(|volume| volume.to_read(observed)),
-        );
+        all.extend(shared_volumes::to_read(platform, observed));
         all.extend(secrets::to_read(platform));
         all
     }
@@ -181,7 +176,7 @@ impl Reconcile for AppPlatform {
         let unmigrated = migrations::Waiting::new(&handover);
         let mut held = handover.held();
 
-        let flows = flows::of(platform, edge, observed);
+        let flows = flows::of(platform, edge, recorded, observed);
         let isolation = flows::isolation(platform, &flows, recorded, observed);
 
         // No pod starts without its policies, secrets and claims, or while a host name leads to another application.
@@ -207,7 +202,7 @@ impl Reconcile for AppPlatform {
         keep.extend(secrets::to_read(platform));
         let removed = [
             host_names::removed(&platform.spec, observed),
-            volumes.removed_servers(),
+            shared_volumes::removed_servers(platform, observed),
         ];
         keep.extend(handover.while_old_revisions_run(removed.concat()));
         keep.extend(retiring.keys().chain(held.keys()).cloned());

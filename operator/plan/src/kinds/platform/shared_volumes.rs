@@ -9,7 +9,10 @@ use super::validate::ValidatedPlatform;
 use crate::{
     AgentsSource, Invalid, Kind, Object, ObjectName, Observed, Report,
     engine::DEADLINE,
-    kinds::{database::backup::restores, volume::ValidatedVolume},
+    kinds::{
+        database::backup::restores,
+        volume::{RemovedVolume, ValidatedVolume},
+    },
     program::volumes::shared,
 };
 
@@ -74,6 +77,18 @@ pub(super) fn claim_names(platform: &ValidatedPlatform) -> impl Iterator<Item = 
     names.map(|name| ObjectName::new(Kind::PersistentVolumeClaim, &name))
 }
 
+/// The objects that the application reads for its volumes.
+pub(super) fn to_read(platform: &ValidatedPlatform, observed: &Observed) -> Vec<ObjectName> {
+    let declared = platform
+        .volumes
+        .iter()
+        .flat_map(|volume| volume.to_read(observed));
+    let removed = platform.removed_volumes.iter();
+    declared
+        .chain(removed.map(|volume| ObjectName::new(Kind::PersistentVolumeClaim, &volume.claim)))
+        .collect()
+}
+
 pub(super) fn backup_servers(platform: &ValidatedPlatform) -> Option<AgentsSource> {
     let volumes: Vec<_> = platform
         .volumes
@@ -86,9 +101,39 @@ pub(super) fn backup_servers(platform: &ValidatedPlatform) -> Option<AgentsSourc
     })
 }
 
+/// The objects of the backup servers whose volumes have left the spec. Those of one server have one name.
+pub(super) fn removed_servers(
+    platform: &ValidatedPlatform,
+    observed: &Observed,
+) -> Vec<ObjectName> {
+    let is_removed_server = |child: &ObjectName| {
+        child.kind == Kind::Deployment
+            && child.name.ends_with(SharedVolume::BACKUP_SUFFIX)
+            && platform
+                .volumes
+                .iter()
+                .all(|volume| volume.server() != child.name)
+    };
+    let servers = observed
+        .children
+        .iter()
+        .map(Object::name)
+        .filter(is_removed_server);
+    let kinds = [
+        Kind::Deployment,
+        Kind::Service,
+        Kind::Secret,
+        Kind::ConfigMap,
+    ];
+    servers
+        .flat_map(|server| kinds.map(|kind| ObjectName::new(kind, &server.name)))
+        .collect()
+}
+
 /// The volumes in one pass.
 pub(super) struct Volumes<'a> {
     all: &'a [ValidatedVolume],
+    removed: &'a [RemovedVolume],
     observed: &'a Observed,
     pub(super) claims: Vec<Object>,
     /// Claims whose programs are not created or changed before a Restore has succeeded, so that none sees them empty.
@@ -113,6 +158,7 @@ impl<'a> Volumes<'a> {
         }
         Self {
             all: &platform.volumes,
+            removed: &platform.removed_volumes,
             observed,
             claims,
             awaited,
@@ -134,30 +180,6 @@ impl<'a> Volumes<'a> {
         keep
     }
 
-    /// The objects of the backup servers whose volumes have left the spec. Those of one server have one name.
-    pub(super) fn removed_servers(&self) -> Vec<ObjectName> {
-        let is_removed_server = |child: &ObjectName| {
-            child.kind == Kind::Deployment
-                && child.name.ends_with(SharedVolume::BACKUP_SUFFIX)
-                && self.all.iter().all(|volume| volume.server() != child.name)
-        };
-        let servers = self
-            .observed
-            .children
-            .iter()
-            .map(Object::name)
-            .filter(is_removed_server);
-        let kinds = [
-            Kind::Deployment,
-            Kind::Service,
-            Kind::Secret,
-            Kind::ConfigMap,
-        ];
-        servers
-            .flat_map(|server| kinds.map(|kind| ObjectName::new(kind, &server.name)))
-            .collect()
-    }
-
     pub(super) fn report(self, report: &mut Report<AppPlatformStatus>, now: Timestamp) {
         let (mut conditions, mut remarks) = (Vec::new(), String::new());
         for volume in self.all {
@@ -166,6 +188,11 @@ impl<'a> Volumes<'a> {
             remarks += &volume.remark(&status, now);
             report.status.volumes.push(status);
         }
+        let lost = self
+            .removed
+            .iter()
+            .filter_map(|volume| volume.status(self.observed));
+        report.status.volumes.extend(lost);
         let worst = conditions
             .into_iter()
             .min_by_key(|condition| (condition.status, condition.reason));

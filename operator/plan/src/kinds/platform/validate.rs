@@ -29,7 +29,7 @@ use crate::{
     kinds::{
         cache,
         edge::{self, Application, Routed},
-        volume::ValidatedVolume,
+        volume::{RemovedVolume, ValidatedVolume},
     },
     kube::labels,
     names::EDGE,
@@ -48,6 +48,7 @@ pub struct ValidatedPlatform {
     pub(crate) jobs: Vec<ValidatedJob>,
     pub(crate) secrets: Vec<ValidatedSecret>,
     pub(crate) volumes: Vec<ValidatedVolume>,
+    pub(crate) removed_volumes: Vec<RemovedVolume>,
     /// `None` if no component has a route.
     pub(crate) edge: Option<Edge>,
 }
@@ -176,6 +177,7 @@ pub(crate) fn validate(
     Ok(ValidatedPlatform {
         secrets: secrets::validate(object, &application.name)?,
         volumes: volumes.collect::<Result<_, _>>()?,
+        removed_volumes: RemovedVolume::all(object, &application.name),
         application,
         spec: resolved,
         jobs,

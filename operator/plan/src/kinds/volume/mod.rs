@@ -1,10 +1,11 @@
 //! A shared volume of an application, as the application itself, a Backup and a Restore see it.
 //!
 //! `claim` creates its claim and notices a loss. `backups` gives it the backup server of a database, with another
-//! agent.
+//! agent. `removed` remembers a loss after the volume has left the spec.
 
 mod backups;
 mod claim;
+mod removed;
 
 use k8s_openapi::{
     api::core::v1::{PodTemplateSpec, Volume, VolumeMount},
@@ -17,7 +18,7 @@ use orlop_crds::{
     pod::{PodExtensions, PodOptions, RunAs},
 };
 
-pub(crate) use self::claim::explain_zones;
+pub(crate) use self::{claim::explain_zones, removed::RemovedVolume};
 use crate::{
     Invalid, Kind, ObjectName, Observed, Settings,
     kinds::database::{
@@ -45,7 +46,7 @@ pub(crate) struct ValidatedVolume {
     cluster_domain: String,
     /// UID of the lost claim that a user has given up.
     given_up: Option<String>,
-    /// Volumes that have just left the spec. If this one is new, it may be one of them under another name.
+    /// Claims of the volumes that have just left the spec, or were lost before they did. If this one is new, it may be one of them under another name.
     removed: Vec<String>,
     pub(crate) recorded: VolumeStatus,
     /// `DataProtected` of the application.
@@ -119,18 +120,9 @@ impl ValidatedVolume {
             invalid.field = backups::in_application(&invalid.field, declared);
             invalid
         });
-        let earlier = status.iter().flat_map(|status| &status.volumes);
-        let removed = earlier.filter(|old| {
-            application
-                .spec
-                .volumes
-                .iter()
-                .all(|volume| volume.name != old.name)
-        });
+        let removed = RemovedVolume::all(application, &owner.name);
         Ok(Self {
-            removed: removed
-                .map(|old| format!("{}.{}", owner.name, old.name))
-                .collect(),
+            removed: removed.into_iter().map(|volume| volume.claim).collect(),
             name: declared.claim_name(&owner.name),
             declared: declared.clone(),
             owner,
