@@ -91,6 +91,28 @@ async fn a_query_can_neither_write_nor_run_for_long_and_a_right_one_gets_workers
     .await
 }
 
+/// In a release, it depends on chance whether a new worker starts while an old one has the lock.
+#[tokio::test]
+#[ignore = "waits for the end of a lock: cargo xtask soak queues"]
+async fn a_worker_of_rq_that_has_found_the_scheduler_taken_is_replaced() -> Result<()> {
+    in_namespace("rq-lock", async |namespace| {
+        let pool = Pool::start(namespace, "RQ").await?;
+        pool.resize(0).await?;
+        pool.add(0..1, 0, 1).await?;
+        pool.console(&["lock"]).await?;
+        pool.resize(1).await?;
+        let first = workers(namespace).await?;
+        pool.have_run_once(1).await?;
+        let now = workers(namespace).await?;
+        ensure!(
+            now.len() == 1 && now != first,
+            "{first:?} have become {now:?}"
+        );
+        Ok(())
+    })
+    .await
+}
+
 macro_rules! libraries {
     ($($name:ident: $library:expr,)*) => {$(
         #[tokio::test]
@@ -185,16 +207,20 @@ impl<'a> Pool<'a> {
         })
     }
 
-    async fn lists_and_runs_waiting_jobs(&self) -> Result<()> {
-        let mut stopped = self.app.clone();
-        stopped["spec"]["workers"][0]
+    async fn resize(&self, replicas: usize) -> Result<()> {
+        let mut fixed = self.app.clone();
+        fixed["spec"]["workers"][0]
             .as_object_mut()
             .context("no pool")?
             .remove("scale");
         self.namespace
-            .start(&with(stopped, "/spec/workers/0/replicas", json!(0))?)
+            .start(&with(fixed, "/spec/workers/0/replicas", json!(replicas))?)
             .await?;
-        self.has_workers(0).await?;
+        self.has_workers(replicas).await
+    }
+
+    async fn lists_and_runs_waiting_jobs(&self) -> Result<()> {
+        self.resize(0).await?;
         self.add(0..40, 0, 0).await?;
         self.add(40..50, 0, 3600).await?;
         let listed = self.namespace.orlop_queue(&["list"]).await?;
