@@ -25,7 +25,11 @@ pub(crate) fn config() -> ApiConfig {
 
 pub(crate) fn policy_of(settings: Value) -> Policy {
     let config = config_of(settings);
-    Policy::new(&config, config.validate().unwrap(), Schema::default())
+    Policy::new(
+        &config,
+        config.validate().unwrap(),
+        tokio::sync::watch::channel(Schema::default()).1,
+    )
 }
 
 fn config_of(mut settings: Value) -> ApiConfig {

@@ -26,7 +26,6 @@ use crate::{
     http::{self, Api, Components},
     limits::Limiter,
     metrics::Metrics,
-    sql::schema::Schema,
     store::{MigrateError, Pool, Servers, Store, Tables, Watch, idempotency, pool},
     writes::Writes,
 };
@@ -79,10 +78,14 @@ impl Requests {
         })
     }
 
-    /// The tables must exist. `record` says what all revisions have declared for them.
-    async fn start(self, config: &Config, record: Schema, writes: Writes) -> anyhow::Result<Api> {
+    /// The tables must exist.
+    async fn start(self, config: &Config, tables: &Tables, writes: Writes) -> anyhow::Result<Api> {
         let settings = &config.settings;
-        let policy = Arc::new(Policy::new(settings, config.model.clone(), record));
+        let policy = Arc::new(Policy::new(
+            settings,
+            config.model.clone(),
+            tables.record.subscribe(),
+        ));
         let administrator = self.administrator.as_ref();
         let auth = Auth::start(
             settings,
@@ -193,10 +196,10 @@ impl Service {
 
         let tables = Tables::new(self.background.clone(), &settings, &self.config.model)?;
         let mut watch = Watch::default();
-        let record = match stop.run_until_cancelled(tables.prepare(&mut watch)).await {
+        match stop.run_until_cancelled(tables.prepare(&mut watch)).await {
             Some(result) => result?,
             None => return Ok(()),
-        };
+        }
         let relays = self.relays.iter().map(Relay::waker).collect();
         let purges = self.purger.as_ref().map(Purger::queue);
         let background = TaskTracker::new();
@@ -226,7 +229,7 @@ impl Service {
         let (store, tasks) = (Arc::new(store), writes.clone());
         let api = Arc::new(
             self.requests
-                .start(&self.config, record, Writes { store, tasks })
+                .start(&self.config, &tables, Writes { store, tasks })
                 .await?,
         );
         let (maintained, token) = (Arc::clone(&api), ended.clone());

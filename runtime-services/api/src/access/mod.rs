@@ -13,6 +13,7 @@ use orlop_contract::{
     types::{Action, Column, EntityId, Kind, Model, ModelCondition, Operand, SEARCH},
 };
 use serde_json::Value as Json;
+use tokio::sync::watch;
 
 use crate::{
     member::{self, Member},
@@ -62,12 +63,12 @@ pub(crate) struct Policy {
     pub(crate) users: Option<EntityId>,
     /// Their fields that tokens contain, beside the role.
     pub(crate) user_claims: Vec<String>,
-    /// What all revisions had declared when this process started.
-    record: Schema,
+    /// What all revisions have declared.
+    record: watch::Receiver<Schema>,
 }
 
 impl Policy {
-    pub(crate) fn new(settings: &ApiConfig, model: Model, record: Schema) -> Self {
+    pub(crate) fn new(settings: &ApiConfig, model: Model, record: watch::Receiver<Schema>) -> Self {
         let auth = settings.auth.as_ref();
         Self {
             has_auth: auth.is_some(),
@@ -138,7 +139,7 @@ impl Access<'_> {
         }
         let mut member = member::named(declared, name);
         if let Some(Member { kind, column, .. }) = &mut member
-            && let Some(recorded) = self.policy.record.column(&declared.table, column)
+            && let Some(recorded) = self.policy.record.borrow().column(&declared.table, column)
         {
             admit_stored_values(kind, recorded);
         }

@@ -263,9 +263,12 @@ impl Access<'_> {
         }
         let checks = ids.into_iter().map(|((entity, at, to), ids)| {
             let declared = self.model.entity(entity);
-            // A part changes its parent, so `Refer` is not enough for that relation.
+            // A new part changes its parent, and a reference to a part keeps its parent from being deleted.
             let is_parent = declared.parent.as_ref() == Some(&declared.columns[at].name);
-            let unread = self.rule(to, Action::Refer).filter(|_| !is_parent);
+            let is_part = self.model.entity(to).parent.is_some();
+            let unread = self
+                .rule(to, Action::Refer)
+                .filter(|_| !is_parent && !is_part);
             let allowed = Predicate::any(unread.into_iter().chain([self.known(to)]));
             Check {
                 predicate: Predicate::exist(to, ids.into_iter().collect(), allowed),

@@ -31,6 +31,8 @@ select json_strip_nulls(json_build_object(
             'to', target.relname, 'isValidated', convalidated) order by pg_constraint.oid)
         from pg_constraint join relations t on t.oid = conrelid
         join pg_class target on target.oid = confrelid where contype = 'f'),
+    'identity', (select oid::int8 from relations where relname = 'orlop_catalogue'),
+    'hasRestore', exists (select from pg_stat_activity where datname = current_database() and application_name = 'pg_restore'),
     'triggers', (select json_agg(tgname order by tgname) from pg_trigger join relations t on t.oid = tgrelid
         where tgname like 'orlop%'),
     'collations', (select json_agg(collname) from pg_collation
@@ -38,7 +40,7 @@ select json_strip_nulls(json_build_object(
 ))::text";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(default)]
+#[serde(default, rename_all = "camelCase")]
 pub(crate) struct Catalogue {
     /// The columns of each table.
     pub(crate) tables: BTreeMap<String, Columns>,
@@ -47,6 +49,10 @@ pub(crate) struct Catalogue {
     pub(crate) references: Vec<Reference>,
     pub(super) triggers: BTreeSet<String>,
     collations: BTreeSet<String>,
+    /// Differs after a dump has replaced the tables by equal ones.
+    identity: Option<i64>,
+    /// Whether `pg_restore` is connected to the database. It fails at an index or a trigger that the API has added.
+    pub(crate) has_restore: bool,
 }
 
 pub(crate) type Columns = BTreeMap<String, StoredColumn>;
@@ -100,8 +106,8 @@ impl Catalogue {
         references.find(|key| key.table == table && key.name == name)
     }
 
-    /// Whether a dump is being loaded. `pg_restore` creates all primary keys after it has loaded all
-    /// rows, and a foreign key that the API added before would make it fail.
+    /// Whether the rows of a dump are being loaded. All primary keys are created after them,
+    /// and a foreign key that the API added before would make it fail.
     pub(crate) fn is_being_loaded(&self) -> bool {
         let has_primary_key = self
             .indexes

@@ -20,7 +20,8 @@ pub(crate) struct Schema {
     /// The locales that need a collation.
     #[serde(skip)]
     pub(crate) locales: BTreeSet<String>,
-    #[serde(skip)]
+    /// The record has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) trigger: Option<Trigger>,
 }
 

@@ -7,26 +7,28 @@ use orlop_contract::{
     api::{EMAIL_FIELD, VERIFIED_FIELD},
     types::{Entity, EventOn},
 };
+use serde::{Deserialize, Serialize};
 
 use crate::request::etag;
 
-/// Turns the trigger off for one transaction, in which a caller sets both the address and the mark.
-pub(crate) const SUSPEND: &str = "set local orlop.sets_verified = on";
+/// Turns the trigger off for the next update of the user with this id, in which a caller sets the mark too.
+pub(crate) const SUSPEND: &str = "select set_config('orlop.sets_verified', $1::uuid::text, true)";
 
 /// It reads the rows as JSON, so that it neither prevents the removal of a column nor fails after it.
 const FUNCTION: &str = "
 create or replace function orlop_unverify() returns trigger language plpgsql as $$
 begin
-    if to_jsonb(new)->tg_argv[0] is distinct from to_jsonb(old)->tg_argv[0]
+    if current_setting('orlop.sets_verified', true) = new.id::text then
+        perform set_config('orlop.sets_verified', '', true);
+    elsif to_jsonb(new)->tg_argv[0] is distinct from to_jsonb(old)->tg_argv[0]
         and to_jsonb(old)->tg_argv[1] = 'true'
-        and current_setting('orlop.sets_verified', true) is distinct from 'on'
     then
         return jsonb_populate_record(new, jsonb_build_object(tg_argv[1], false));
     end if;
     return new;
 end $$";
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Trigger {
     pub(super) table: String,
     /// It follows from the table and the columns, so two revisions never mean different triggers by one name.

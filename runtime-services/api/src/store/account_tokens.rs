@@ -158,13 +158,6 @@ impl Store {
         changes: &[Change],
     ) -> Result<Option<Vec<Change>>, StoreError> {
         let entity = target.rows.entity();
-        if !self
-            .model
-            .entity(entity)
-            .publishes(EventOn::AddressUnverified)
-        {
-            return Ok(None);
-        }
         let change_of = |field: &str| {
             changes
                 .iter()
@@ -173,6 +166,20 @@ impl Store {
         let Some((_, Value::Text(new))) = change_of(EMAIL_FIELD) else {
             return Ok(None);
         };
+        let has_last_word = change_of(VERIFIED_FIELD).is_some();
+        // The trigger may be from another revision.
+        if has_last_word {
+            transaction
+                .execute(verified::SUSPEND, &[&target.id])
+                .await?;
+        }
+        if !self
+            .model
+            .entity(entity)
+            .publishes(EventOn::AddressUnverified)
+        {
+            return Ok(None);
+        }
         let user = self
             .lock_user(
                 transaction,
@@ -180,10 +187,6 @@ impl Store {
             )
             .await?;
         let members = user.ok_or(StoreError::NotFound)?.members()?;
-        let has_last_word = change_of(VERIFIED_FIELD).is_some();
-        if has_last_word {
-            transaction.batch_execute(verified::SUSPEND).await?;
-        }
         let unverified = self
             .position(entity, VERIFIED_FIELD)
             .filter(|_| !has_last_word);

@@ -5,7 +5,12 @@
 //! concurrently, which is not possible in a transaction. They are recorded first and checked at the
 //! next start.
 
-use std::{error::Error, iter, time::Duration};
+use std::{
+    collections::BTreeSet,
+    error::Error,
+    iter,
+    time::{Duration, Instant},
+};
 
 use deadpool_postgres::{Client, ClientWrapper, Transaction};
 use orlop_contract::api::ApiConfig;
@@ -40,6 +45,9 @@ create table if not exists orlop_catalogue (
 const BUILD_MILLIS: u128 = Duration::from_hours(4).as_millis();
 /// Maximum time that a statement waits for a table. Other statements on the table wait behind it.
 const TABLE_LOCK_MILLIS: u128 = Duration::from_secs(1).as_millis();
+/// Longest wait for other transactions before the next attempt, because they may not use the table that it needs.
+const TRANSACTIONS_WAIT_MAX: Duration = Duration::from_mins(1);
+const TRANSACTIONS_PAUSE: Duration = Duration::from_millis(500);
 /// Attempts to get the lock of the migration, and the pause between them. A process that needs no step
 /// starts without the lock after these two seconds.
 const LOCK_ATTEMPTS: u32 = 20;
@@ -59,6 +67,10 @@ pub(crate) enum MigrateError {
     Locked,
     #[error("a dump is being loaded: the table `orlop_catalogue` has no primary key yet")]
     Loading,
+    #[error("the tables need a change, which waits until pg_restore has ended")]
+    Restoring,
+    #[error("the table `{0}` needs a change, which waits for a long transaction such as pg_dump")]
+    InUse(String),
     #[error("the database is not available")]
     Unavailable(#[source] Box<dyn Error + Send + Sync>),
     /// Permanent, because the URL is read only at the start.
@@ -71,7 +83,10 @@ pub(crate) enum MigrateError {
 impl MigrateError {
     /// Whether another attempt may succeed.
     pub(super) fn is_transient(&self) -> bool {
-        matches!(self, Self::Unavailable(_) | Self::Locked | Self::Loading)
+        matches!(
+            self,
+            Self::Unavailable(_) | Self::Locked | Self::Loading | Self::Restoring | Self::InUse(_)
+        )
     }
 }
 
@@ -109,7 +124,7 @@ impl From<tokio_postgres::Error> for MigrateError {
     }
 }
 
-/// Makes one attempt, and returns the record after it.
+/// Makes one attempt.
 ///
 /// # Errors
 /// If the tables cannot be changed as declared, or not now.
@@ -118,7 +133,7 @@ pub(super) async fn migrate(
     settings: &ApiConfig,
     declared: &Schema,
     occasion: Occasion,
-) -> Result<Schema, MigrateError> {
+) -> Result<(), MigrateError> {
     let schema = &settings.schema;
     let lock = lock(pool, schema).await?;
     let mut session = open_session(pool).await?;
@@ -130,8 +145,14 @@ pub(super) async fn migrate(
             .into_iter()
             .map(|locale| text::create_collation(locale)),
     );
+    let may_change = || match &lock {
+        _ if catalogue.has_restore => Err(MigrateError::Restoring),
+        // PostgreSQL releases the lock when its session ends.
+        Some(lock) if !lock.is_closed() => Ok(()),
+        _ => Err(MigrateError::Locked),
+    };
     if !internal.is_empty() {
-        lock.as_ref().ok_or(MigrateError::Locked)?;
+        may_change()?;
         let transaction = begin(&mut session, schema).await?;
         transaction.batch_execute(&internal).await?;
         transaction.commit().await?;
@@ -143,18 +164,40 @@ pub(super) async fn migrate(
     } = migration::plan(&catalogue, &record, declared, occasion).map_err(MigrateError::Refused)?;
     // Another revision may hold the lock for hours while it builds an index. This one starts meanwhile
     // if it needs no step.
-    if lock.is_some() && occasion == Occasion::Start {
+    if may_change().is_ok() && occasion == Occasion::Start {
         needed.extend(further);
     }
     for step in &needed {
-        // PostgreSQL releases the lock when its session ends.
-        lock.as_ref()
-            .filter(|lock| !lock.is_closed())
-            .ok_or(MigrateError::Locked)?;
-        run(&mut session, schema, step).await?;
+        may_change()?;
+        let result = run(&mut session, schema, step).await;
+        if let Err(error @ MigrateError::InUse(_)) = &result {
+            tracing::warn!("{error}");
+            wait_for_transactions(&session, schema).await?;
+        }
+        result?;
     }
     tracing::info!(steps = needed.len(), "the tables are up to date");
-    read_record(&session).await
+    Ok(())
+}
+
+/// Waits until the transactions that now use the tables have ended. Each attempt at a table delays its requests by
+/// [`TABLE_LOCK_MILLIS`], so there should be few during a dump. Autovacuum is left out, because it ends only if somebody
+/// asks for its table.
+async fn wait_for_transactions(session: &ClientWrapper, schema: &str) -> Result<(), MigrateError> {
+    let select = "select distinct virtualtransaction from pg_locks join pg_class on pg_class.oid = relation
+        where granted and mode <> 'ShareUpdateExclusiveLock' and relnamespace = to_regnamespace(quote_ident($1))
+            and database = (select oid from pg_database where datname = current_database())";
+    let running = async || -> Result<BTreeSet<String>, tokio_postgres::Error> {
+        let rows = session
+            .query_typed(select, &[(&schema, Type::TEXT)])
+            .await?;
+        rows.iter().map(|row| row.try_get(0)).collect()
+    };
+    let (earlier, deadline) = (running().await?, Instant::now() + TRANSACTIONS_WAIT_MAX);
+    while Instant::now() < deadline && !running().await?.is_disjoint(&earlier) {
+        tokio::time::sleep(TRANSACTIONS_PAUSE).await;
+    }
+    Ok(())
 }
 
 /// Allows one process at a time to migrate. The lock belongs to a session of its own, which holds
@@ -262,7 +305,7 @@ pub(super) async fn read_catalogue(
     Ok(serde_json::from_str(row.try_get(0)?)?)
 }
 
-async fn read_record(client: &tokio_postgres::Client) -> Result<Schema, MigrateError> {
+pub(super) async fn read_record(client: &tokio_postgres::Client) -> Result<Schema, MigrateError> {
     let select = "select recorded::text from orlop_catalogue";
     match client.query_typed(select, &[]).await?.first() {
         Some(row) => Ok(serde_json::from_str(row.try_get(0)?)?),
@@ -379,6 +422,9 @@ fn judge_failure(
                 "serving without an index, because stored texts are longer than `maxLength`"
             );
             Ok(())
+        }
+        (Step::Change { table, .. }, Some(&SqlState::LOCK_NOT_AVAILABLE)) => {
+            Err(MigrateError::InUse(table.clone()))
         }
         // The key still checks all writes.
         (Step::ValidateReference { table, name }, Some(&SqlState::FOREIGN_KEY_VIOLATION)) => {

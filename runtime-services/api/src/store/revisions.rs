@@ -24,7 +24,7 @@ pub(super) const SCHEMA: &str = include_str!("revisions.sql");
 /// Time in which all processes announce themselves again after a failover. They try every 2 s.
 const RETURN: Duration = Duration::from_secs(10);
 
-/// All statements on both tables wait behind one that drops a foreign key. So it gives up soon if a long transaction
+/// All statements on a table wait behind one that drops its constraint. So it gives up soon if a long transaction
 /// such as `pg_dump` is before it.
 const SHORT_WAIT: &str = "set local lock_timeout = '300ms'; ";
 
@@ -115,13 +115,12 @@ impl Revision {
             statement,
             "dropping a constraint that no running revision declares"
         );
-        // An index is dropped concurrently, which blocks nobody and is not possible in a transaction.
-        let limit = if statement.starts_with("drop index") {
-            ""
-        } else {
-            SHORT_WAIT
-        };
-        match client.batch_execute(&format!("{limit}{statement}")).await {
+        // A concurrent drop would keep the connection while it waits, and leave an invalid index if it gives up.
+        let statement = statement.replacen("drop index concurrently", "drop index", 1);
+        match client
+            .batch_execute(&format!("{SHORT_WAIT}{statement}"))
+            .await
+        {
             Err(error) if error.code() == Some(&SqlState::LOCK_NOT_AVAILABLE) => {
                 Err(StoreError::ConstraintInUse(name.to_owned()))
             }

@@ -16,7 +16,7 @@ $$;
 create or replace function orlop_unused() returns table (kind text, name text, statement text)
 language sql set search_path from current as $$
     with running as materialized (
-        select declared->'tables' as tables from orlop_running()
+        select declared->'tables' as tables, declared#>>'{trigger,name}' as trigger from orlop_running()
     ), own as (
         select c.oid, relname::text, format('%I.%I', current_schema(), relname) as qualified, t.value as recorded,
             exists (select from running where tables ? relname) as is_used
@@ -38,6 +38,10 @@ language sql set search_path from current as $$
         from own join pg_index on indrelid = own.oid join pg_class i on i.oid = indexrelid
         where is_used and recorded->'indexes' ? i.relname
             and not exists (select from running where tables->own.relname->'indexes' ? i.relname)
+        union all
+        select 2, 'trigger', tgname::text, format('drop trigger %I on %s', tgname, qualified)
+        from own join pg_trigger on tgrelid = own.oid
+        where is_used and starts_with(tgname, 'orlop_unverify_') and not exists (select from running where trigger = tgname)
         union all
         select 3, 'column', concat(relname, '.', attname), format('alter table %s drop column %I', qualified, attname)
         from columns where is_used

@@ -10,13 +10,13 @@ use std::{convert::Infallible, error::Error, sync::Arc, time::Duration};
 use deadpool_postgres::ClientWrapper;
 use orlop_contract::{api::ApiConfig, types::Model};
 use tokio::{
-    sync::Notify,
+    sync::{Notify, watch},
     time::{sleep, timeout},
 };
 
 use super::{
     Pool,
-    migrate::{MigrateError, migrate, read_catalogue, session_for_lock},
+    migrate::{MigrateError, migrate, read_catalogue, read_record, session_for_lock},
     revisions::Revision,
 };
 use crate::sql::{catalogue::Catalogue, migration::Occasion, schema::Schema};
@@ -34,6 +34,8 @@ pub(crate) struct Tables {
     settings: ApiConfig,
     declared: Schema,
     pub(crate) revision: Arc<Revision>,
+    /// What all revisions have declared, as of the last reading.
+    pub(crate) record: watch::Sender<Schema>,
     /// Notified when the tables can be used again after a new session or another catalogue.
     pub(super) changed: Arc<Notify>,
 }
@@ -56,27 +58,26 @@ impl Tables {
             settings: settings.clone(),
             revision: Arc::new(Revision::new(&settings.schema, &declared)?),
             declared,
+            record: watch::Sender::default(),
             changed: Arc::default(),
         })
     }
 
-    /// Migrates, and repeats this while the database is not available or its tables are in use. Returns
-    /// the record of the tables.
+    /// Migrates, and repeats this while the database is not available or its tables are in use.
     ///
     /// # Errors
     /// If the tables cannot be changed as declared.
-    pub(crate) async fn prepare(&self, watch: &mut Watch) -> Result<Schema, MigrateError> {
+    pub(crate) async fn prepare(&self, watch: &mut Watch) -> Result<(), MigrateError> {
         let mut pause = PAUSE.0;
         loop {
             let attempt = async {
                 // The revision is announced first, so that nobody drops what it is about to create.
                 self.look(watch).await?;
-                let record =
-                    migrate(&self.pool, &self.settings, &self.declared, Occasion::Start).await?;
+                migrate(&self.pool, &self.settings, &self.declared, Occasion::Start).await?;
                 // A new schema had no table for the announcement.
                 let catalogue = self.look(watch).await?;
                 watch.known = Some((watch.sessions, catalogue));
-                Ok::<_, MigrateError>(record)
+                Ok::<_, MigrateError>(())
             };
             match attempt.await {
                 Err(error) if error.is_transient() => {
@@ -147,7 +148,7 @@ impl Tables {
         loop {
             needs_repair.notified().await;
             match migrate(&self.pool, &self.settings, &self.declared, Occasion::Repair).await {
-                Ok(_) => {}
+                Ok(()) => {}
                 Err(refusal @ MigrateError::Refused(_)) => return refusal,
                 Err(error) => {
                     tracing::warn!(
@@ -175,6 +176,9 @@ impl Tables {
             }
             if catalogue.tables.contains_key("orlop_revisions") {
                 self.revision.announce(session).await?;
+            }
+            if catalogue.tables.contains_key("orlop_catalogue") {
+                self.record.send_replace(read_record(session).await?);
             }
             Ok(catalogue)
         };

@@ -219,3 +219,53 @@ async fn rows_that_a_restore_brings_under_a_unique_default_get_the_column_and_ca
     let restarted = TestServer::ready(&postgres, None, with_slug("none", &["slug"])).await;
     assert_eq!(restarted.api.all("/api/notes?limit=1").await.len(), 2);
 }
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn a_new_field_waits_for_a_dump_without_asking_for_its_table_again() {
+    let postgres = Postgres::start().await;
+    let text = json!({"name": "text", "type": "Text"});
+    TestServer::ready(&postgres, None, notes(&json!([text]), &json!([]))).await;
+    let (dump, watcher) = (database(&postgres).await, database(&postgres).await);
+    dump.batch_execute("begin; lock note in access share mode")
+        .await
+        .unwrap();
+    let fields = json!([text, {"name": "stars", "type": "Int", "default": "3"}]);
+    let next = TestServer::start(&postgres, notes(&fields, &json!([]))).await;
+    let waiting = "pg_stat_activity where query like 'select distinct virtualtransaction%' and backend_start < now() - interval '5 seconds'";
+    until("the session of the first attempt still waits", async || {
+        count(&watcher, waiting).await == 1
+    })
+    .await;
+    assert_eq!(count(&watcher, "pg_locks where not granted").await, 0);
+    dump.batch_execute("commit").await.unwrap();
+    next.until_ready().await;
+}
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn no_index_is_added_while_pg_restore_runs_but_a_complete_revision_starts() {
+    let postgres = Postgres::start().await;
+    let text = json!([{"name": "text", "type": "Text"}]);
+    let plain = notes(&text, &json!([]));
+    TestServer::ready(&postgres, None, plain.clone()).await;
+    let restore = database(&postgres).await;
+    restore
+        .batch_execute("set application_name = 'pg_restore'")
+        .await
+        .unwrap();
+    let indexes = count(&restore, "pg_indexes").await;
+    let with_index = notes(&text, &json!([{"name": "text", "fields": ["text"]}]));
+    let next = TestServer::start(&postgres, with_index).await;
+    let has_tried = "pg_stat_activity join pg_locks using (pid)
+        where locktype = 'advisory' and backend_start > (select backend_start from pg_stat_activity where pid = pg_backend_pid())
+            and backend_start < now() - interval '2 seconds'";
+    until("the revision has run for a while", async || {
+        count(&restore, has_tried).await > 0
+    })
+    .await;
+    TestServer::ready(&postgres, None, plain).await;
+    assert_eq!(count(&restore, "pg_indexes").await, indexes);
+    drop(restore);
+    next.until_ready().await;
+}

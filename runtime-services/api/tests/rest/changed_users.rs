@@ -41,6 +41,13 @@ async fn start(postgres: &Postgres) -> (TestServer, User) {
                     {"name": "own", "roles": ["authenticated"], "allow": ["Update"], "where": [{"field": "author", "claim": "sub"}]},
                 ],
             },
+            {"name": "Diary", "access": [all, {"name": "quote", "roles": ["authenticated"], "allow": ["Refer"]}]},
+            {"name": "Page", "partOf": {"type": "Diary", "inverse": "pages"}},
+            {
+                "name": "Quote",
+                "relations": [{"name": "diary", "to": "Diary", "optional": true}, {"name": "page", "to": "Page", "optional": true}],
+                "access": [{"name": "add", "roles": ["authenticated"], "allow": ["Create"]}],
+            },
             {"name": "Step", "partOf": {"type": "Recipe", "inverse": "steps"}},
         ],
     }));
@@ -186,20 +193,43 @@ async fn an_object_that_is_imported_again_with_other_content_has_another_tag() {
 
 #[tokio::test]
 #[ignore = "needs postgresql"]
-async fn the_first_administrator_returns_after_a_restore_to_before_it() {
+async fn the_first_administrator_returns_after_a_restore_or_an_import_from_before_it() {
     let postgres = Postgres::start().await;
     let (server, _) = start(&postgres).await;
-    let restore = "delete from \"user\";
-        select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'orlop-api'";
-    execute(&postgres, restore).await;
+    let restore = "select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'orlop-api'";
+    let import = "alter table orlop_catalogue rename to old; create table orlop_catalogue (like old including all);
+        insert into orlop_catalogue table old; drop table old; alter index orlop_catalogue_pkey1 rename to orlop_catalogue_pkey";
     let database = database(&postgres).await;
-    until("there is an administrator", async || {
-        count(&database, "\"user\" where role = 'admin'").await == 1
-    })
-    .await;
+    for change in [import, restore] {
+        execute(&postgres, &format!("delete from \"user\"; {change}")).await;
+        until("there is an administrator", async || {
+            count(&database, "\"user\" where role = 'admin'").await == 1
+        })
+        .await;
+    }
     User::administrator(server.api)
         .await
         .get("/users")
         .await
         .expect(200);
+}
+
+#[tokio::test]
+#[ignore = "needs postgresql"]
+async fn refer_opens_neither_the_object_nor_its_parts() {
+    let postgres = Postgres::start().await;
+    let (server, owner) = start(&postgres).await;
+    let (_, tokens) = appoint(&owner, json!({"email": "guest@shop.example"})).await;
+    let guest = User::of(server.api, &tokens);
+    let diary = owner.create("/diaries", &json!({})).await;
+    let page = owner.create("/pages", &json!({"diary": diary})).await;
+    guest
+        .post("/quotes", &json!({"diary": diary}))
+        .await
+        .expect(201);
+    guest
+        .post("/quotes", &json!({"page": page}))
+        .await
+        .expect(422);
+    guest.get(&format!("/diaries/{diary}")).await.expect(403);
 }

@@ -3,25 +3,32 @@
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
+use orlop_contract::api::ApiConfig;
 use serde_json::{Value, json};
 
 use crate::{
     client::{Answer, Client},
     support::postgres::Postgres,
-    test_server::{TestServer, database, execute, protected},
+    test_server::{TestServer, count, database, execute, protected},
     user::User,
 };
 
 const ADDRESS: &str = "me@shop.example";
 const PASSWORD: &str = "the old password";
 
-async fn start() -> (Postgres, TestServer) {
+/// The users have `emailVerified`, but no events.
+fn with_mark() -> ApiConfig {
     let mut settings = protected(&json!({}));
-    let event = |name: &str, when: &str| json!({"name": name, "when": when, "publish": {"queue": "mails"}, "payload": ["email"]});
     let verified = json!({"name": "emailVerified", "type": "Bool", "default": "false", "writeRoles": ["admin"]});
     settings.types[0]
         .fields
         .push(serde_json::from_value(verified).unwrap());
+    settings
+}
+
+async fn start() -> (Postgres, TestServer) {
+    let mut settings = with_mark();
+    let event = |name: &str, when: &str| json!({"name": name, "when": when, "publish": {"queue": "mails"}, "payload": ["email"]});
     settings.types[0].events = serde_json::from_value(json!([
         event("reset", "PasswordForgotten"),
         event("verify", "AddressUnverified")
@@ -339,6 +346,8 @@ async fn an_address_that_a_revision_without_verification_has_changed_is_unverifi
     let (postgres, server) = start().await;
     let (_, path) = sign_up(server.api, ADDRESS).await;
     let earlier = TestServer::ready(&postgres, None, protected(&json!({}))).await;
+    let with_mark = TestServer::ready(&postgres, None, with_mark()).await;
+    let marking = User::administrator(with_mark.api).await;
     let (verifying, undone) = (
         User::administrator(server.api).await,
         User::administrator(earlier.api).await,
@@ -348,6 +357,11 @@ async fn an_address_that_a_revision_without_verification_has_changed_is_unverifi
         (
             &verifying,
             json!({"email": "known@shop.example", "emailVerified": true}),
+            true,
+        ),
+        (
+            &marking,
+            json!({"email": "proved@shop.example", "emailVerified": true}),
             true,
         ),
         (&undone, json!({"team": "north"}), true),
@@ -361,7 +375,14 @@ async fn an_address_that_a_revision_without_verification_has_changed_is_unverifi
         );
     }
 
-    server.end(&postgres, 1).await;
+    let (database, unused) = (
+        database(&postgres).await,
+        "orlop_unused() where kind = 'trigger'",
+    );
+    assert_eq!(count(&database, unused).await, 0);
+    server.end(&postgres, 2).await;
+    with_mark.end(&postgres, 1).await;
+    assert_eq!(count(&database, unused).await, 1);
     execute(&postgres, "alter table \"user\" drop column email_verified").await;
     undone
         .patch(&path, &json!({"email": ADDRESS}))

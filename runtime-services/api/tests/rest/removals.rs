@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::{
-    support::postgres::Postgres,
+    support::{postgres::Postgres, until},
     test_server::{TestServer, count, database, open_config},
 };
 
@@ -169,6 +169,12 @@ async fn rows_with_a_removed_value_of_an_enum_are_found_and_paged_but_get_no_com
         2
     );
     green.api.get("/api/tasks?state=never").await.expect(400);
+    start(&postgres, &states(json!(["done", "later"]))).await;
+    until(
+        "the running revision knows the value of the next one",
+        async || green.api.get("/api/tasks?state=later").await.status == 200,
+    )
+    .await;
     green
         .api
         .post("/api/tasks", &json!({"state": "held"}))
@@ -218,6 +224,7 @@ async fn a_constraint_that_cannot_be_dropped_during_a_dump_is_named_and_goes_aft
             "{detail}"
         );
     }
+    assert_eq!(count(&dump, "pg_index where not indisvalid").await, 0);
     dump.batch_execute("commit").await.unwrap();
     api.delete(&label, "*").await.expect(204);
     api.post("/api/tasks", &twin).await.expect(201);

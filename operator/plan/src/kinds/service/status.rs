@@ -5,13 +5,16 @@ mod scaling;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use orlop_crds::{
-    AppService, AppServiceStatus, ConditionType, Duration, Reason, RootCause,
+    AppService, AppServiceStatus, ConditionType, Duration, Fix, Reason, RootCause,
     app_service::EffectiveService,
     pod::CpuScale,
     release::{ReleasePhase, ReleaseRecord},
 };
 
-use super::{build, checks, job_checks, migration, single_instance, validate::ValidatedService};
+use super::{
+    build, checks, job_checks, migration, single_instance,
+    validate::{ValidatedService, Workload},
+};
 use crate::{
     ConditionUpdate, Kind, Notice, NoticeLevel, ObjectName, Observed, Readiness, Reconcile as _,
     diagnosis::{self, Cause},
@@ -194,6 +197,7 @@ impl<'a> View<'a> {
             let of_pods =
                 diagnosis::diagnose(observed.deployment(&name), &pods, observed, self.now);
             let of_pods = of_pods.map(|it| service.exclusive.unless_replacing(it, observed));
+            let of_pods = of_pods.map(|cause| with_fix_of_api(cause, &service.workload));
             let of_pods = single_instance::wait(service, observed, self.now).or(of_pods);
             let unreachable = checks::unreachable_check(service, observed)
                 .map(|message| Cause::new(Reason::Unreachable, message));
@@ -344,4 +348,15 @@ pub(super) fn notices(
     });
     let step = messages::release_step(before, &planned.record, Traffic::Requests);
     step.into_iter().chain(warning).collect()
+}
+
+/// An API has no program and no probes that its user could correct. It is not ready while it changes its tables.
+fn with_fix_of_api(cause: Cause, workload: &Workload) -> Cause {
+    if cause.reason != Reason::ProbeFailing || !matches!(workload, Workload::Api(_)) {
+        return cause;
+    }
+    cause.with_fix(Fix::outside(
+        "read its log with `orlop logs`: it may be building an index, or waiting for its database or for the end of a \
+         dump or another long transaction",
+    ))
 }
