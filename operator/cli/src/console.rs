@@ -84,7 +84,7 @@ impl std::fmt::Display for Disconnected {
 
 pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<ExitCode, Failure> {
     let cluster = Cluster::connect(connection).await?;
-    let (template, owners) = original(&args.name, &cluster).await?;
+    let (template, owners) = pod_to_copy(&args.name, &cluster).await?;
     let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     let (pod, container) =
         pod::like(template, owners, args, has_terminal).context("the revision has no container")?;
@@ -127,34 +127,25 @@ pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<ExitCode
 
 /// The pod to copy and its owners. A first revision whose migration has failed is only stored, and a console is
 /// the way to look at its database.
-async fn original(
+async fn pod_to_copy(
     name: &str,
     cluster: &Cluster,
 ) -> Result<(PodTemplateSpec, Vec<OwnerReference>), Failure> {
-    let release::ActiveRevision { name, has_started } =
-        release::active_revision(name, cluster).await?;
+    let revision = release::active_revision(name, cluster).await?;
     let (client, namespace) = (cluster.client(), cluster.namespace());
-    let (template, metadata) = if has_started {
+    let read = format!("read the revision {}", revision.name);
+    let found = if revision.has_started {
         let deployments = Api::<Deployment>::namespaced(client, namespace);
-        let deployment = step(
-            &format!("read the Deployment {name}"),
-            deployments.get(&name),
-        )
-        .await?;
-        (
-            deployment.spec.map(|spec| spec.template),
-            deployment.metadata,
-        )
+        let deployment = step(&read, deployments.get(&revision.name)).await?;
+        deployment
+            .spec
+            .map(|spec| (spec.template, deployment.metadata))
     } else {
         let revisions = Api::<ControllerRevision>::namespaced(client, namespace);
-        let stored = step(
-            &format!("read the ControllerRevision {name}"),
-            revisions.get(&name),
-        )
-        .await?;
-        (orlop_plan::pod_of_revision(&stored), stored.metadata)
+        let stored = step(&read, revisions.get_opt(&revision.name)).await?;
+        stored.and_then(|stored| Some((orlop_plan::pod_of_revision(&stored)?, stored.metadata)))
     };
-    let template = template.with_context(|| format!("the revision {name} has no pod template"))?;
+    let (template, metadata) = found.ok_or_else(|| release::not_started(name))?;
     Ok((template, metadata.owner_references.unwrap_or_default()))
 }
 

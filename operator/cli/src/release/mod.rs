@@ -37,9 +37,9 @@ pub(crate) async fn run(verb: &Release, connection: &Connection) -> Result<(), F
 
 /// The revision that gets the requests or the jobs of a service or a worker pool, or will be the first to get them.
 pub(crate) struct ActiveRevision {
-    /// Of its ControllerRevision, and of its Deployment.
+    /// Name of its ControllerRevision and of its Deployment.
     pub(crate) name: String,
-    /// Before that it may have no Deployment, for example after its migration has failed.
+    /// Until it has started it may have no Deployment, for example after its migration has failed.
     pub(crate) has_started: bool,
 }
 
@@ -49,15 +49,22 @@ pub(crate) async fn active_revision(
 ) -> Result<ActiveRevision, Failure> {
     let target = target::find(name, cluster).await?;
     let release = target.record.release.as_ref();
-    let Some(revision) = &target.record.active_revision else {
-        return Err(Failure::NotReady(format!(
-            "{} has no revision: `orlop why {}` says why",
-            target.title(),
-            target.name()
-        )));
-    };
+    let revision = target
+        .record
+        .active_revision
+        .as_ref()
+        .ok_or_else(|| not_started(name))?;
     Ok(ActiveRevision {
         name: format!("{}-{revision}", target.name()),
         has_started: release.is_none_or(|release| !release.is_first()),
     })
+}
+
+pub(crate) fn not_started(name: &str) -> Failure {
+    let application = name
+        .split_once('/')
+        .map_or(name, |(application, _)| application);
+    Failure::NotReady(format!(
+        "{name} has not started: `orlop why {application}` says why"
+    ))
 }

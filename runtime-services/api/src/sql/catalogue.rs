@@ -107,7 +107,7 @@ impl Catalogue {
     }
 
     /// Whether the rows of a dump are being loaded. All primary keys are created after them,
-    /// and a foreign key that the API added before would make it fail.
+    /// and a foreign key that the API added before would make the load fail.
     pub(crate) fn is_being_loaded(&self) -> bool {
         let has_primary_key = self
             .indexes

@@ -20,7 +20,7 @@ pub(crate) struct Schema {
     /// The locales that need a collation.
     #[serde(skip)]
     pub(crate) locales: BTreeSet<String>,
-    /// The record has none.
+    /// Only in the declaration of a revision, never in the record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) trigger: Option<Trigger>,
 }

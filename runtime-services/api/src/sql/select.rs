@@ -11,7 +11,8 @@ use crate::{
 };
 
 /// A statement that is never run. Its text has the members in order, with their formats, and its hash is a part of
-/// each `ETag` of the released versions. So it must stay as it is, or the tags that clients have stored would no longer match.
+/// each `ETag` of the released versions. So it must stay as it is, or the tags that clients have stored would no longer
+/// match.
 pub(crate) fn representation(model: &Model, rows: &Rows, selection: &Selection) -> Sql {
     let mut builder = Builder::new(model);
     let alias = builder.alias();

@@ -133,7 +133,8 @@ impl Store {
         }
     }
 
-    /// The tag that released versions give this object, unless it is the same as today. It has no hash of the content.
+    /// The tag of this object in the released versions, which has no hash of the content. `None` for a selection whose
+    /// tag has always had one.
     pub(crate) fn released_tag(
         &self,
         entity: EntityId,

@@ -46,7 +46,8 @@ pub(crate) struct ValidatedVolume {
     cluster_domain: String,
     /// UID of the lost claim that a user has given up.
     given_up: Option<String>,
-    /// Claims of the volumes that have just left the spec, or were lost before they did. If this one is new, it may be one of them under another name.
+    /// Claims of the volumes that have just left the spec, or were lost before they did. If this one is new, it may be
+    /// one of them under another name.
     removed: Vec<String>,
     pub(crate) recorded: VolumeStatus,
     /// `DataProtected` of the application.
