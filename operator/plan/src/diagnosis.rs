@@ -17,7 +17,10 @@ use k8s_openapi::api::{
 use orlop_contract::api;
 use orlop_crds::{Fix, Reason, RootCause};
 
-pub(crate) use self::{lost_machine::on_lost_machine, placement::spread_excludes_volume};
+pub(crate) use self::{
+    lost_machine::on_lost_machine,
+    placement::{is_kept_apart, spread_excludes_volume},
+};
 use self::{
     placement::{unmounted, unschedulable},
     probes::{probe_failure, sidecar_probe},

@@ -43,6 +43,8 @@ lives! {
     a_shard_that_has_started_empty_keeps_its_keys_when_removed_replicas_return:
         "sharded", "start:valkey.replicasPerShard=1 keep-away:2 usual:valkey.replicasPerShard=0 lose-volume:1 \
                     lose-volume:1 usual:valkey.replicasPerShard=1";
+    a_shard_with_more_nodes_than_zones_names_its_fix:
+        "sharded", "start:valkey.replicasPerShard=0 wrong:valkey.replicasPerShard=3";
     rabbitmq_forms_no_second_cluster_from_the_volumes_of_removed_nodes:
         "rabbitmq", "start:rabbitmq.nodes=3 usual:rabbitmq.nodes=1 move:claims +lose-secret usual:rabbitmq.nodes=3";
     kafka_does_not_get_requeued_dead_letters_back_when_it_is_killed:

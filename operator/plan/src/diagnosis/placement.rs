@@ -69,6 +69,12 @@ pub(crate) fn spread_excludes_volume(pod: &Pod) -> bool {
     })
 }
 
+/// Whether some nodes have a pod beside which this one may not run.
+pub(crate) fn is_kept_apart(pod: &Pod) -> bool {
+    pod_condition(pod, "PodScheduled")
+        .is_some_and(|(_, _, message)| message.contains("anti-affinity"))
+}
+
 fn claim_count(pod: &Pod) -> usize {
     let volumes = pod.spec.iter().flat_map(|spec| &spec.volumes).flatten();
     volumes

@@ -112,7 +112,14 @@ impl View<'_> {
         let pods = self.node_pods();
         let of_nodes = diagnosis::diagnose(None, &pods, self.observed, self.now);
         let of_pods = of_nodes
-            .map(|cause| zones::explain(self.cache.tier.blamed(cause), self.cache, &pods))
+            .map(|cause| {
+                zones::explain(
+                    self.cache.tier.blamed(cause),
+                    self.cache,
+                    &pods,
+                    self.observed,
+                )
+            })
             .or_else(|| {
                 let of_sentinels = sentinels::cause(self.cache, self.observed, self.now);
                 let is_theirs =

@@ -43,11 +43,29 @@ pub(super) fn refusal(cache: &ValidatedCache, observed: &Observed) -> Option<Inv
     is_refused.then(|| Invalid::new("spec.zoneMajority", message))
 }
 
-/// Gives the cause the fix for a first node that may not enter the zone of its volume.
+/// Gives the cause the fix for a node that the rules about zones keep from running.
+///
+/// Each node of a shard needs a zone of its own, so a shard cannot have more nodes than the cluster has zones.
 ///
 /// The first nodes of all shards must be in different zones. One that has lost its volume can get the new one in
 /// the zone of another first node while that pod is away, and then only one of them can run.
-pub(super) fn explain(cause: RootCause, cache: &ValidatedCache, pods: &[&Pod]) -> RootCause {
+pub(super) fn explain(
+    cause: RootCause,
+    cache: &ValidatedCache,
+    pods: &[&Pod],
+    observed: &Observed,
+) -> RootCause {
+    let replicas = usize::from(cache.shape.size.replicas_per_shard);
+    let extent = observed.cluster.extent(&cache.pods);
+    if cause.reason == Reason::Unschedulable
+        && pods.iter().any(|pod| diagnosis::is_kept_apart(pod))
+        && extent.is_some_and(|extent| extent.zones <= replicas)
+    {
+        return cause.with_fix(Fix::change(
+            "replicasPerShard",
+            "each node of a shard needs a zone of its own: lower `replicasPerShard`, or add nodes in a further zone",
+        ));
+    }
     let is_pending = matches!(cause.reason, Reason::Unschedulable | Reason::VolumePending);
     let has_rule = !cache.is_replicated() && cache.shape.zones == ZoneRule::MajoritySurvives;
     if !(is_pending

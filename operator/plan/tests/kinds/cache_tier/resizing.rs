@@ -174,3 +174,31 @@ fn a_first_node_that_may_not_enter_the_zone_of_its_volume_names_the_rule() {
     let (_, message) = simulation.ready();
     assert!(message.contains("`zoneMajority: Allow`"), "{message}");
 }
+
+#[test]
+fn only_a_shard_with_more_nodes_than_zones_is_told_to_have_fewer_replicas() {
+    for (replicas, is_too_large) in [(3, true), (2, false)] {
+        let mut simulation = Simulation::complete();
+        simulation.observed.cluster = crate::clusters::with_zones(&["a", "b", "c"]);
+        simulation
+            .tier
+            .spec
+            .valkey
+            .as_mut()
+            .unwrap()
+            .replicas_per_shard = Some(replicas);
+        simulation.pass();
+        let message = "0/3 nodes are available: 3 node(s) didn't match pod anti-affinity rules.";
+        let pending = json!({"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message});
+        simulation.set_pods(&json!({"phase": "Pending", "conditions": [pending]}));
+        simulation.observed.snapshots.valkey = None;
+        simulation.pass();
+        let (reason, message) = simulation.ready();
+        assert_eq!(reason, Reason::Unschedulable);
+        assert_eq!(
+            message.contains("lower `replicasPerShard`"),
+            is_too_large,
+            "{message}"
+        );
+    }
+}
