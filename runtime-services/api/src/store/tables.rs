@@ -80,10 +80,7 @@ impl Tables {
                 Ok::<_, MigrateError>(())
             };
             match attempt.await {
-                Err(error) if error.is_transient() => {
-                    let error = &error as &dyn Error;
-                    tracing::warn!(error, "the tables are not ready; trying again");
-                }
+                Err(error) if error.is_transient() => log_retry(&error, "the tables are not ready"),
                 result => return result,
             }
             sleep(pause).await;
@@ -151,10 +148,7 @@ impl Tables {
                 Ok(()) => {}
                 Err(refusal @ MigrateError::Refused(_)) => return refusal,
                 Err(error) => {
-                    tracing::warn!(
-                        error = &error as &dyn Error,
-                        "failed to repair the tables; trying again"
-                    );
+                    log_retry(&error, "failed to repair the tables");
                     sleep(PAUSE.1).await;
                     needs_repair.notify_one();
                 }
@@ -193,5 +187,12 @@ impl Tables {
         self.revision.lock(&session, *sessions > 0).await?;
         *sessions += 1;
         Ok(session)
+    }
+}
+
+/// A table in use is left out, because [`migrate`] logs it before it waits for that table.
+fn log_retry(error: &MigrateError, problem: &str) {
+    if !matches!(error, MigrateError::InUse(_)) {
+        tracing::warn!(error = error as &dyn Error, "{problem}; trying again");
     }
 }

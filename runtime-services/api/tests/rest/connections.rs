@@ -101,7 +101,11 @@ async fn a_server_that_is_slow_to_answer_a_check_keeps_its_connections() {
     })
     .await;
     proxy.delay_requests(Duration::from_millis(350));
-    server.api.get("/api/warehouses").await.expect(200);
+    // One request for each connection, so that all are checked at once and none needs a slow login.
+    let reads = (0..connections).map(|_| server.api.get("/api/warehouses"));
+    for answer in join_all(reads).await {
+        answer.expect(200);
+    }
     let kept = count(&admin, "seen join pg_stat_activity using (pid)").await;
     assert_eq!(kept, connections);
 }

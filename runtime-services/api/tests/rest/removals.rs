@@ -189,6 +189,7 @@ async fn the_texts_of_a_field_that_has_become_an_enum_are_found() {
     let with = |field: Value| json!([{"name": "Task", "fields": [field]}]);
     let blue = start(&postgres, &with(json!({"name": "state", "type": "Text"}))).await;
     let states = with(json!({"name": "state", "type": "Enum", "values": ["done"]}));
+    // The second pod of the new revision finds a record that the first one has already changed.
     start(&postgres, &states).await;
     let (green, task) = (start(&postgres, &states).await, json!({"state": "on hold"}));
     for _ in 0..2 {
