@@ -299,7 +299,7 @@ impl Reason {
             Self::ResizeBlocked => "raise `memory`, or set `shards` to its earlier value",
             Self::VolumeInUse => "stop the named workload, or give each workload its own volume",
             Self::VolumePending => {
-                "check the storage class and its capacity, and that the volume's zone has nodes"
+                "check the storage class and its capacity, and that the pod's volumes are in one zone that has nodes"
             }
             Self::Unschedulable => {
                 "lower `resources.requests`, change `nodeSelector` or `tolerations`, or add nodes"

@@ -3672,6 +3672,7 @@ spec:
                     - CheckFailed
                     - Died
                     - Unreachable
+                    - VolumeOutOfReach
                     type: string
                   revision:
                     description: Declared revision.

@@ -2497,6 +2497,7 @@ spec:
                     - CheckFailed
                     - Died
                     - Unreachable
+                    - VolumeOutOfReach
                     type: string
                   revision:
                     description: Declared revision.

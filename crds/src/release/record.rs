@@ -258,6 +258,8 @@ pub enum HoldReason {
     Died,
     /// The operator could not connect to make a check, so nothing is known against the revision.
     Unreachable,
+    /// It adds a volume that no node reaches together with its other ones.
+    VolumeOutOfReach,
 }
 
 impl HoldReason {

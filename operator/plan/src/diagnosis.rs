@@ -19,7 +19,7 @@ use orlop_crds::{Fix, Reason, RootCause};
 
 pub(crate) use self::{
     lost_machine::on_lost_machine,
-    placement::{is_kept_apart, spread_excludes_volume},
+    placement::{has_volume_elsewhere, is_kept_apart, spread_excludes_volume},
 };
 use self::{
     placement::{unmounted, unschedulable},

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use anyhow::{Result, ensure};
 use orlop_crds::restore::RestorePhase;
 use orlop_suites::{
-    TestNamespace, WAIT_MAX,
+    TestNamespace, WAIT_MAX, ZONE,
     database::{
         Database,
         bucket::{Bucket, KEY, PASSPHRASE},
@@ -64,6 +64,48 @@ async fn private_files_return_after_a_mistake_and_after_the_loss_of_their_claim(
         let state = readiness(&namespace.start(&application).await?)?.to_string();
         ensure!(state.contains("was lost"), "{state}");
         answers(namespace, "/", "first second").await
+    })
+    .await
+}
+
+#[tokio::test]
+async fn a_service_returns_to_its_files_if_it_gets_a_shared_volume_of_another_zone() -> Result<()> {
+    in_namespace("volume-zones", async |namespace| {
+        let mut application = fixture("uploads")?;
+        let spec = &mut application["spec"];
+        let own = json!({"name": "media", "path": "/media", "claim": {"size": "128Mi"}});
+        let (mut web, mut other) = (spec["services"][0].clone(), spec["services"][0].take());
+        (web["volumes"], web["nodeSelector"]) = (json!([own]), json!({ZONE: "zone-1"}));
+        (other["name"], other["nodeSelector"]) = (json!("other"), json!({ZONE: "zone-2"}));
+        spec["services"] = json!([web, other]);
+        spec["volumes"] = json!([{"name": "files", "size": "128Mi"}]);
+        namespace.start(&application).await?;
+        answers(namespace, "/add/first", "first").await?;
+
+        let beside =
+            |name| json!([own, {"name": "more", "path": "/more", "shared": {"name": name}}]);
+        let web = &mut application["spec"]["services"][0];
+        (web["volumes"], web["nodeSelector"]) = (beside("files"), json!({}));
+        namespace.apply(&application).await?;
+        let facts = ["no node reaches all its volumes", "app.files"];
+        wait_for_reason(namespace, &application, "ReleaseHeld", &facts, WAIT_MAX).await?;
+        answers(namespace, "/", "first").await?;
+
+        // A new volume is created in the right zone, even before the service asks for it.
+        let spec = &mut application["spec"];
+        spec["volumes"] =
+            json!([{"name": "files", "size": "128Mi"}, {"name": "near", "size": "128Mi"}]);
+        spec["services"][0]["volumes"] = beside("near");
+        spec["services"][0]["replicas"] = json!(0);
+        namespace.apply(&application).await?;
+        namespace
+            .kubectl(
+                "wait pvc/app.near --for=create --for=jsonpath={.status.phase}=Bound --timeout=55s",
+            )
+            .await?;
+        application["spec"]["services"][0]["replicas"] = json!(1);
+        namespace.start(&application).await?;
+        answers(namespace, "/", "first").await
     })
     .await
 }

@@ -45,11 +45,6 @@ pub(super) fn unschedulable(pod: &Pod) -> Option<Cause> {
         );
         return Some(if says(&UNBOUND) {
             cause
-        } else if says(&ELSEWHERE) && claim_count(pod) > 1 {
-            cause.with_fix(Fix::outside(
-                "one node must reach all volumes of the pod: check that their zones have nodes; if they are in different zones, \
-                 take back the change that added one, and use a single volume or ReadWriteMany",
-            ))
         } else {
             without_field(cause)
         });
@@ -61,25 +56,24 @@ pub(super) fn unschedulable(pod: &Pod) -> Option<Cause> {
     })
 }
 
+/// Whether all volumes of a pod exist, and the scheduler refuses nodes because one of them is out of their reach.
+pub(crate) fn has_volume_elsewhere(pod: &Pod) -> bool {
+    scheduler_says(pod, &ELSEWHERE) && !scheduler_says(pod, &UNBOUND)
+}
+
 /// Whether some nodes lack the pod's volume, and a rule for spreading pods excludes others.
 pub(crate) fn spread_excludes_volume(pod: &Pod) -> bool {
-    pod_condition(pod, "PodScheduled").is_some_and(|(_, _, message)| {
-        message.contains("topology spread constraints")
-            && ELSEWHERE.iter().any(|words| message.contains(words))
-    })
+    scheduler_says(pod, &ELSEWHERE) && scheduler_says(pod, &["topology spread constraints"])
 }
 
 /// Whether some nodes have a pod beside which this one may not run.
 pub(crate) fn is_kept_apart(pod: &Pod) -> bool {
-    pod_condition(pod, "PodScheduled")
-        .is_some_and(|(_, _, message)| message.contains("anti-affinity"))
+    scheduler_says(pod, &["anti-affinity"])
 }
 
-fn claim_count(pod: &Pod) -> usize {
-    let volumes = pod.spec.iter().flat_map(|spec| &spec.volumes).flatten();
-    volumes
-        .filter(|volume| volume.persistent_volume_claim.is_some())
-        .count()
+fn scheduler_says(pod: &Pod, phrases: &[&str]) -> bool {
+    pod_condition(pod, "PodScheduled")
+        .is_some_and(|(_, _, message)| phrases.iter().any(|words| message.contains(words)))
 }
 
 pub(super) fn unmounted(pod: &Pod, observed: &Observed) -> Option<Cause> {

@@ -196,6 +196,8 @@ pub(crate) struct Observation {
     pub(crate) quota_headroom: QuotaHeadroom,
     /// Why new pods cannot start, as a clause: another workload has their volume, or an API refuses its types.
     pub(crate) obstacle: Option<String>,
+    /// A claim that the new revision adds, and with which its pod finds no node.
+    pub(crate) claim_out_of_reach: Option<String>,
 }
 
 /// Observed Deployment and pods of one revision. The default value is that of a revision without a

@@ -121,7 +121,7 @@ fn a_missing_volume_is_the_root_cause() {
         (&*cause.component, &*cause.object),
         ("hold", "StatefulSet/hold")
     );
-    let fix = "check the storage class and its capacity, and that the volume's zone has nodes";
+    let fix = "check the storage class and its capacity, and that the pod's volumes are in one zone that has nodes";
     assert!(cause.fix.ends_with(fix), "{cause}");
 }
 

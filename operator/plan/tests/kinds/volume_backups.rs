@@ -110,7 +110,7 @@ fn a_lost_volume_that_is_removed_and_added_again_is_still_lost() {
 }
 
 #[test]
-fn the_backup_server_of_a_removed_volume_keeps_its_connections_until_it_is_gone() {
+fn the_backup_server_of_a_removed_volume_is_reported_and_keeps_its_connections_until_it_is_gone() {
     let shop = &mut application();
     let mut server =
         created(Kind::Deployment, shop, &Observed::default())["shop-more-files-backup"].take();
@@ -123,8 +123,30 @@ fn the_backup_server_of_a_removed_volume_keeps_its_connections_until_it_is_gone(
     shop.spec.volumes.remove(1);
     for (observed, keeps_all) in [(&running, true), (&Observed::default(), false)] {
         created(Kind::Deployment, shop, observed);
-        assert_eq!(shop.status.clone().unwrap().flows == declared, keeps_all);
+        let status = shop.status.clone().unwrap();
+        assert_eq!(status.flows == declared, keeps_all);
+        let server = json!({"name": "more-files-backup", "kind": "Deployment", "neededBy": ["other", "web"]});
+        assert_eq!(
+            json!(status.retiring),
+            json!(Vec::from_iter(keeps_all.then_some(server)))
+        );
     }
+}
+
+#[test]
+fn a_new_volume_is_created_where_another_claim_of_its_programs_is() {
+    let shop = &mut application();
+    let own = json!({"name": "own", "path": "/own", "claim": {"size": "1Gi"}});
+    let web = &mut shop.spec.services[0].container.extensions;
+    web.volumes.push(from_value(own).unwrap());
+    let claims = created(
+        Kind::PersistentVolumeClaim,
+        shop,
+        &with_claim("shop-web-own", "own"),
+    );
+    let node = |claim: &str| &claims[claim]["metadata"]["annotations"]["volume.kubernetes.io/selected-node"];
+    assert_eq!(node("shop.files"), "node-2");
+    assert!(claims["shop.more"].is_object() && node("shop.more").is_null());
 }
 
 #[test]

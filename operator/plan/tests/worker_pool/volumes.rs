@@ -1,6 +1,6 @@
 //! Persistent volumes of workers.
 
-use orlop_crds::Reason;
+use orlop_crds::{Reason, release::HoldReason};
 use orlop_plan::{Kind, Object, ObjectName, Reconciler, labels};
 use serde_json::json;
 
@@ -55,6 +55,50 @@ fn two_revisions_never_have_a_volume_of_one_node_at_the_same_time() {
     assert!(has_waited, "{:?}", simulation.record());
     assert_ne!(simulation.active(), old);
     assert_eq!(simulation.sizes(), [(simulation.active(), 1)].into());
+}
+
+#[test]
+fn the_old_revision_returns_at_once_only_if_an_added_claim_is_out_of_reach() {
+    let own = json!({"name": "data", "path": "/data", "claim": {"size": "1Gi"}});
+    let added = json!({"name": "more", "path": "/more", "existingClaim": {"name": "far"}});
+    let elsewhere = "3 node(s) didn't match PersistentVolume's node affinity";
+    let unbound = "1 node(s) didn't find available persistent volumes to bind, 2 node(s) had volume node affinity conflict";
+    for (volumes, refusal, returns) in [
+        (json!([own, added]), elsewhere, true),
+        (json!([own, added]), unbound, false),
+        (json!([own, added]), "3 Insufficient cpu", false),
+        (json!([own]), elsewhere, false),
+    ] {
+        let mut simulation = pool(&own["claim"]);
+        let old = simulation.active();
+        simulation.set_field("volumes", &volumes);
+        simulation.change_spec();
+        let unscheduled = json!({"phase": "Pending", "conditions": [
+            {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": refusal},
+        ]});
+        for _ in 0..PASSES_MAX {
+            simulation.pass();
+            let new = simulation.record().release.map(|release| release.to);
+            simulation
+                .failing_revisions
+                .extend(new.filter(|new| *new != old));
+            simulation.run_deployments();
+            for pod in &mut simulation.observed.pods {
+                if pod.metadata.labels.as_ref().unwrap()[labels::REVISION] != old {
+                    pod.status = serde_json::from_value(unscheduled.clone()).unwrap();
+                }
+            }
+        }
+        let reason = simulation.record().hold.map(|hold| hold.reason);
+        let message = simulation.message();
+        assert_eq!(
+            reason,
+            returns.then_some(HoldReason::VolumeOutOfReach),
+            "{message}"
+        );
+        assert_eq!(simulation.sizes()[&old], i32::from(returns), "{message}");
+        assert_eq!(message.contains("claim 'far'"), returns, "{message}");
+    }
 }
 
 #[test]

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use orlop_crds::{AppPlatformStatus, Flow, app_platform::SharedVolume};
+use orlop_crds::{AppPlatformStatus, Flow};
 
-use super::{children, shared_volumes, validate::ValidatedPlatform};
+use super::{children, shared_volumes::RemovedServer, validate::ValidatedPlatform};
 use crate::{
     Kind, Neighbour, Object, ObjectName, Observed,
     isolation::{
@@ -23,6 +23,7 @@ use crate::{
 pub(super) fn of(
     platform: &ValidatedPlatform,
     edge: Option<&DesiredEdge<'_>>,
+    removed_servers: &[RemovedServer],
     recorded: Option<&AppPlatformStatus>,
     observed: &Observed,
 ) -> Vec<Flow> {
@@ -32,15 +33,15 @@ pub(super) fn of(
         .iter()
         .flat_map(ValidatedVolume::flows)
         .collect();
-    // The backup server of a removed volume runs on during a release. Only the status still knows its store.
-    if !shared_volumes::removed_servers(platform, observed).is_empty() {
-        let is_of_backups = |flow: &&Flow| {
-            [&flow.from, &flow.to]
-                .iter()
-                .any(|pods| pods.contains(SharedVolume::BACKUP_SUFFIX))
-        };
+    // Only the status still knows the store of a removed volume.
+    for server in removed_servers {
+        let pods = application.part(&server.component).to_string();
         let earlier = recorded.iter().flat_map(|status| &status.flows);
-        all.extend(earlier.filter(is_of_backups).cloned());
+        all.extend(
+            earlier
+                .filter(|flow| flow.from == pods || flow.to == pods)
+                .cloned(),
+        );
     }
     if let Some(edge) = edge {
         let pods = &application.part(EDGE);

@@ -117,16 +117,24 @@ impl Handover<'_> {
     }
 
     /// Those of these objects that must stay, although they have left the spec. No record shows which revision needs
-    /// a short host name or writes to a shared volume, so all of them stay while any earlier revision may run.
-    pub(super) fn while_old_revisions_run(&self, mut removed: Vec<ObjectName>) -> Vec<ObjectName> {
-        let is_program = |component: &&Object| {
-            matches!(component, Object::AppService(_) | Object::WorkerPool(_))
-        };
-        let mut programs = self.declared.iter().filter(is_program);
-        if !removed.is_empty() && programs.all(|program| self.has_taken_over(program)) {
-            removed.clear();
-        }
-        removed
+    /// a short host name or writes to a shared volume, so each program counts as a user while an earlier revision of
+    /// it may run.
+    pub(super) fn while_old_revisions_run(
+        &self,
+        removed: impl IntoIterator<Item = ObjectName>,
+    ) -> Retiring {
+        let with_users = removed.into_iter().filter_map(|name| {
+            self.live(&name)?;
+            let programs = self.declared.iter().filter(|component| {
+                matches!(component, Object::AppService(_) | Object::WorkerPool(_))
+            });
+            let users = programs.filter(|program| !self.has_taken_over(program));
+            let users: BTreeSet<_> = users
+                .map(|program| self.component(&program.name()))
+                .collect();
+            (!users.is_empty()).then_some((name, users))
+        });
+        with_users.collect()
     }
 
     /// Whether the status has all users but the edge, whose configurations show what it uses.

@@ -27,7 +27,7 @@ use self::{
     handover::{Handover, routes},
     jobs::Jobs,
     secrets::Secrets,
-    shared_volumes::Volumes,
+    shared_volumes::{RemovedServer, Volumes},
     status::Pending,
     validate::ValidatedPlatform,
 };
@@ -172,11 +172,14 @@ impl Reconcile for AppPlatform {
             DesiredEdge::new(&platform.application, edge, routes, observed, now)
         });
         let edge = edge.as_ref();
-        let retiring = handover.retiring(|service| edge.is_some_and(|it| it.leads_to(service)));
+        let mut retiring = handover.retiring(|service| edge.is_some_and(|it| it.leads_to(service)));
+        let servers = RemovedServer::all(platform, observed);
+        let deployments = servers.iter().map(|server| server.deployment.clone());
+        retiring.extend(handover.while_old_revisions_run(deployments));
         let unmigrated = migrations::Waiting::new(&handover);
         let mut held = handover.held();
 
-        let flows = flows::of(platform, edge, recorded, observed);
+        let flows = flows::of(platform, edge, &servers, recorded, observed);
         let isolation = flows::isolation(platform, &flows, recorded, observed);
 
         // No pod starts without its policies, secrets and claims, or while a host name leads to another application.
@@ -200,11 +203,12 @@ impl Reconcile for AppPlatform {
         keep.extend(volumes.complete(&mut objects));
         // A Secret that lacks its value is not among the objects, and must not be deleted.
         keep.extend(secrets::to_read(platform));
-        let removed = [
-            host_names::removed(&platform.spec, observed),
-            shared_volumes::removed_servers(platform, observed),
-        ];
-        keep.extend(handover.while_old_revisions_run(removed.concat()));
+        let aliases = host_names::removed(&platform.spec, observed);
+        keep.extend(handover.while_old_revisions_run(aliases).into_keys());
+        let staying = servers
+            .iter()
+            .filter(|server| retiring.contains_key(&server.deployment));
+        keep.extend(staying.flat_map(RemovedServer::companions));
         keep.extend(retiring.keys().chain(held.keys()).cloned());
         keep.extend(edge.into_iter().flat_map(|edge| edge.keep(observed)));
         let mut writes = Writes::new(objects, keep, recorded, observed);

@@ -13,6 +13,7 @@ use crate::{
         database::backup::restores,
         volume::{RemovedVolume, ValidatedVolume},
     },
+    kube::{labels, metadata::label},
     program::volumes::shared,
 };
 
@@ -101,33 +102,35 @@ pub(super) fn backup_servers(platform: &ValidatedPlatform) -> Option<AgentsSourc
     })
 }
 
-/// The objects of the backup servers whose volumes have left the spec. Those of one server have one name.
-pub(super) fn removed_servers(
-    platform: &ValidatedPlatform,
-    observed: &Observed,
-) -> Vec<ObjectName> {
-    let is_removed_server = |child: &ObjectName| {
-        child.kind == Kind::Deployment
-            && child.name.ends_with(SharedVolume::BACKUP_SUFFIX)
-            && platform
-                .volumes
-                .iter()
-                .all(|volume| volume.server() != child.name)
-    };
-    let servers = observed
-        .children
-        .iter()
-        .map(Object::name)
-        .filter(is_removed_server);
-    let kinds = [
-        Kind::Deployment,
-        Kind::Service,
-        Kind::Secret,
-        Kind::ConfigMap,
-    ];
-    servers
-        .flat_map(|server| kinds.map(|kind| ObjectName::new(kind, &server.name)))
-        .collect()
+/// The backup server of a volume that has left the spec. It retires like a component, because an earlier revision may
+/// still write to the volume.
+pub(super) struct RemovedServer {
+    pub(super) deployment: ObjectName,
+    /// Its name in the labels of its pods.
+    pub(super) component: String,
+}
+
+impl RemovedServer {
+    pub(super) fn all(platform: &ValidatedPlatform, observed: &Observed) -> Vec<Self> {
+        let removed = observed.deployments().filter_map(|deployment| {
+            let name = deployment.metadata.name.as_ref()?;
+            let component = label(&deployment.metadata, labels::NAME)?;
+            let mut declared = platform.volumes.iter();
+            let is_removed = component.ends_with(SharedVolume::BACKUP_SUFFIX)
+                && declared.all(|volume| volume.server() != *name);
+            is_removed.then(|| Self {
+                deployment: ObjectName::new(Kind::Deployment, name),
+                component: component.to_owned(),
+            })
+        });
+        removed.collect()
+    }
+
+    /// The objects that stay as long as its Deployment.
+    pub(super) fn companions(&self) -> [ObjectName; 3] {
+        [Kind::Service, Kind::Secret, Kind::ConfigMap]
+            .map(|kind| ObjectName::new(kind, &self.deployment.name))
+    }
 }
 
 /// The volumes in one pass.

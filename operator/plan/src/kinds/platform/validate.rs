@@ -172,12 +172,14 @@ pub(crate) fn validate(
         edge_image: settings.images.edge.clone(),
         counts_clients: spec.counts_clients(),
     };
+    let removed_volumes = RemovedVolume::all(object, &application.name);
     let volumes = object.spec.volumes.iter();
-    let volumes = volumes.map(|declared| ValidatedVolume::new(object, declared, settings));
+    let volumes =
+        volumes.map(|declared| ValidatedVolume::new(object, declared, &removed_volumes, settings));
     Ok(ValidatedPlatform {
         secrets: secrets::validate(object, &application.name)?,
         volumes: volumes.collect::<Result<_, _>>()?,
-        removed_volumes: RemovedVolume::all(object, &application.name),
+        removed_volumes,
         application,
         spec: resolved,
         jobs,

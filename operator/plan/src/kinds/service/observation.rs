@@ -26,6 +26,7 @@ pub(super) fn observe(
         checks_after: checks::after_switch(service, observed),
         quota_headroom: quota_headroom(service, observed),
         obstacle: obstacle(service, observed).map(|cause| cause.message),
+        claim_out_of_reach: service.mounter().claim_out_of_reach(observed),
     }
 }
 

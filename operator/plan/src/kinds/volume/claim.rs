@@ -66,18 +66,18 @@ impl ValidatedVolume {
             }
             _ => (),
         }
-        // An agent mounts the files and their store, so a new volume must be in the zone of that store.
+        // Otherwise the first pod with a new volume would choose its zone, without regard to the other pods.
         let node = |claim: &PersistentVolumeClaim| {
             annotation(&claim.metadata, SELECTED_NODE).map(str::to_owned)
         };
-        let of_store = || {
-            self.stores(observed)
+        let of_neighbour = || {
+            self.neighbours(observed)
                 .iter()
-                .find_map(|store| node(observed.claim(store)?))
+                .find_map(|neighbour| node(observed.claim(neighbour)?))
         };
         let mut claim = volumes::claim(&self.declared.claim, metadata);
         claim.metadata.annotations = live
-            .map_or_else(of_store, node)
+            .map_or_else(of_neighbour, node)
             .map(|node| [(SELECTED_NODE.to_owned(), node)].into());
         Ok(claim)
     }
@@ -128,8 +128,8 @@ impl ValidatedVolume {
         refused("size", format!("must be at least {least}"))
     }
 
-    /// The claims of the stores that an agent may mount together with the files.
-    pub(super) fn stores(&self, observed: &Observed) -> Vec<String> {
+    /// The claims that a pod may mount together with the files: the stores of the agents, and those of the programs.
+    pub(super) fn neighbours(&self, observed: &Observed) -> Vec<String> {
         let own = self
             .backup
             .iter()
@@ -141,6 +141,7 @@ impl ValidatedVolume {
         own.chain(others)
             .chain(&self.removed)
             .map(|volume| Agent::Volume.server(volume))
+            .chain(self.beside.iter().cloned())
             .collect()
     }
 

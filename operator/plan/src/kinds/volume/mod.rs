@@ -49,6 +49,8 @@ pub(crate) struct ValidatedVolume {
     /// Claims of the volumes that have just left the spec, or were lost before they did. If this one is new, it may be
     /// one of them under another name.
     removed: Vec<String>,
+    /// Other claims that its programs mount.
+    beside: Vec<String>,
     pub(crate) recorded: VolumeStatus,
     /// `DataProtected` of the application.
     condition: Option<Condition>,
@@ -63,29 +65,33 @@ pub(crate) fn declaring_object(subject: &str) -> ObjectName {
     }
 }
 
-/// The programs that mount a volume.
+/// The programs that mount a volume, each with its name.
 fn programs<'a>(
     spec: &'a AppPlatformSpec,
     volume: &str,
-) -> Vec<(&'a PodOptions, &'a PodExtensions)> {
+) -> Vec<(&'a str, &'a PodOptions, &'a PodExtensions)> {
     let services = spec.services.iter().map(|service| {
         (
+            service.name.as_str(),
             &service.template.program.pods,
             &service.container.extensions,
         )
     });
-    let pools = spec
-        .workers
-        .iter()
-        .map(|pool| (&pool.spec.program.pods, &pool.spec.extensions));
+    let pools = spec.workers.iter().map(|pool| {
+        (
+            pool.name.as_str(),
+            &pool.spec.program.pods,
+            &pool.spec.extensions,
+        )
+    });
     let jobs = spec
         .jobs
         .iter()
-        .map(|job| (&job.program.pods, &job.extensions));
+        .map(|job| (job.name.as_str(), &job.program.pods, &job.extensions));
     services
         .chain(pools)
         .chain(jobs)
-        .filter(|(_, pod)| shared::claims(&pod.volumes).contains(volume))
+        .filter(|(_, _, pod)| shared::claims(&pod.volumes).contains(volume))
         .collect()
 }
 
@@ -93,6 +99,7 @@ impl ValidatedVolume {
     pub(crate) fn new(
         application: &AppPlatform,
         declared: &SharedVolume,
+        removed: &[RemovedVolume],
         settings: &Settings,
     ) -> Result<Self, Invalid> {
         let mut owner = Tier::new(
@@ -102,14 +109,14 @@ impl ValidatedVolume {
         )?;
         (owner.component, owner.part_of) = (declared.backup_component(), Some(owner.name.clone()));
         let programs = programs(&application.spec, &declared.name);
-        let pods = programs.first().map(|(pods, _)| PodOptions {
+        let pods = programs.first().map(|(_, pods, _)| PodOptions {
             tolerations: pods.tolerations.clone(),
             node_selector: pods.node_selector.clone(),
             ..PodOptions::default()
         });
         let root = programs
             .iter()
-            .find_map(|(_, pod)| pod.run_as.user.filter(|user| *user == 0));
+            .find_map(|(_, _, pod)| pod.run_as.user.filter(|user| *user == 0));
         let status = application.status.as_ref();
         let recorded = status.and_then(|status| {
             status
@@ -121,9 +128,14 @@ impl ValidatedVolume {
             invalid.field = backups::in_application(&invalid.field, declared);
             invalid
         });
-        let removed = RemovedVolume::all(application, &owner.name);
+        let beside = programs.iter().flat_map(|(name, _, pod)| {
+            let program = format!("{}-{name}", owner.name);
+            let volumes = pod.volumes.iter();
+            volumes.filter_map(move |volume| volume.claim_name(&program))
+        });
         Ok(Self {
-            removed: removed.into_iter().map(|volume| volume.claim).collect(),
+            removed: removed.iter().map(|volume| volume.claim.clone()).collect(),
+            beside: beside.collect(),
             name: declared.claim_name(&owner.name),
             declared: declared.clone(),
             owner,
@@ -167,7 +179,7 @@ impl ValidatedVolume {
                     .iter()
                     .find(|volume| volume.claim_name(owner) == name)?;
                 Some(
-                    Self::new(application, declared, settings)
+                    Self::new(application, declared, &[], settings)
                         .map_err(|invalid| format!("the application is invalid: {invalid}")),
                 )
             });
@@ -222,7 +234,10 @@ impl ValidatedVolume {
             .backup
             .iter()
             .flat_map(|declared| backup::server::secrets(&declared.store).chain([self.server()]));
-        let claims = self.stores(observed).into_iter().chain([self.name.clone()]);
+        let claims = self
+            .neighbours(observed)
+            .into_iter()
+            .chain([self.name.clone()]);
         let mut names = ObjectName::secrets(secrets);
         names.extend(claims.map(|claim| ObjectName::new(Kind::PersistentVolumeClaim, &claim)));
         names

@@ -38,5 +38,6 @@ pub(super) fn observe(
         checks_after: CheckOutcome::Passed,
         quota_headroom,
         obstacle: declared.exclusive.in_use(observed).map(|it| it.message),
+        claim_out_of_reach: pool.mounter().claim_out_of_reach(observed),
     }
 }

@@ -25,7 +25,7 @@ use serde_json::Value;
 use super::shared::{self, OneNode};
 use crate::{
     Invalid, Kind, Object, ObjectName, Observed,
-    diagnosis::Cause,
+    diagnosis::{self, Cause},
     kube::{
         labels,
         metadata::label,
@@ -79,6 +79,26 @@ impl Mounter<'_> {
         let is_starting =
             phase == Some(ReleasePhase::Starting) || !observed.pods.iter().any(is_running);
         is_starting && !ExclusiveClaims::new(self, observed).wanted.is_empty()
+    }
+
+    /// A claim that the new revision adds, if its pod then finds no node that reaches all its volumes.
+    ///
+    /// Only the scheduler can tell this: the operator may not read PersistentVolumes, and the node for which one was
+    /// created says nothing about storage that every zone reaches.
+    pub(crate) fn claim_out_of_reach(&self, observed: &Observed) -> Option<String> {
+        let release = self.record.release.as_ref()?;
+        let mut pods = observed.pods.iter();
+        pods.find(|pod| {
+            label(&pod.metadata, labels::REVISION) == Some(&release.to)
+                && diagnosis::has_volume_elsewhere(pod)
+        })?;
+        let claims = |revision| {
+            let volumes = stored_pod(self.name, revision, observed)?["volumes"].as_array();
+            Some(volumes.into_iter().flatten().filter_map(stored_claim))
+        };
+        let old: BTreeSet<_> = claims(&release.from)?.collect();
+        let added = claims(&release.to)?.find(|claim| !old.contains(claim));
+        added.map(str::to_owned)
     }
 
     /// Why the declared settings cannot work with a claim for one writer. `spec` is the revision of
@@ -399,7 +419,11 @@ fn stored_claims(pod: &Value) -> impl Iterator<Item = &str> {
             .as_str()
             .is_none_or(|name| !name.starts_with(shared::PREFIX))
     });
-    own.filter_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str())
+    own.filter_map(stored_claim)
+}
+
+fn stored_claim(volume: &Value) -> Option<&str> {
+    volume["persistentVolumeClaim"]["claimName"].as_str()
 }
 
 /// Kind and name of what runs the pod. Unlike the name of a pod, it does not change.

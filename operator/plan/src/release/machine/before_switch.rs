@@ -29,6 +29,16 @@ impl StateMachine<'_> {
         if release.paused_since.is_some() {
             return self.decision(release);
         }
+        // Nothing serves meanwhile, and waiting does not move a volume.
+        if let Some(claim) = &self.observation.claim_out_of_reach
+            && self.was_stopped(&release)
+            && self.can_fail()
+        {
+            let message = format!(
+                "no node reaches all its volumes with the new claim '{claim}': they must be in one zone, or have ReadWriteMany"
+            );
+            return self.hold_back(release, HoldReason::VolumeOutOfReach, message);
+        }
         // A migration has its own timeout, and `Gated` may last for ever.
         let has_deadline = !matches!(release.phase, ReleasePhase::Migrating | ReleasePhase::Gated);
         if has_deadline

@@ -94,7 +94,7 @@ impl StateMachine<'_> {
     }
 
     /// Whether the release itself stops the old revision, which worked until then.
-    fn was_stopped(&self, release: &CurrentRelease) -> bool {
+    pub(super) fn was_stopped(&self, release: &CurrentRelease) -> bool {
         self.policy.stops_old_first && release.from_replicas > 0
     }
 

@@ -126,6 +126,7 @@ impl SimulatedCluster {
                 _ => Verification::Answered,
             },
             obstacle: None,
+            claim_out_of_reach: None,
             selected,
             revisions: self.revisions.clone(),
             migrations: self.migrations.clone(),
