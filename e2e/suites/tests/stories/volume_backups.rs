@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use orlop_crds::restore::RestorePhase;
 use orlop_suites::{
     TestNamespace, WAIT_MAX, ZONE,
@@ -85,7 +85,10 @@ async fn a_service_returns_to_its_files_if_it_gets_a_shared_volume_of_another_zo
         let beside =
             |name| json!([own, {"name": "more", "path": "/more", "shared": {"name": name}}]);
         let web = &mut application["spec"]["services"][0];
-        (web["volumes"], web["nodeSelector"]) = (beside("files"), json!({}));
+        web["volumes"] = beside("files");
+        web.as_object_mut()
+            .context("the service is no object")?
+            .remove("nodeSelector");
         namespace.apply(&application).await?;
         let facts = ["no node reaches all its volumes", "app.files"];
         wait_for_reason(namespace, &application, "ReleaseHeld", &facts, WAIT_MAX).await?;
