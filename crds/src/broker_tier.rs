@@ -265,6 +265,9 @@ crate::status! {
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         #[schemars(length(max = 64))]
         pub queues: Vec<String>,
+        /// Last generation whose settings have all reached an external broker.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub declared_generation: Option<i64>,
         /// Jobs that failed in all attempts, by the queue that they come from.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         #[schemars(length(max = 64))]

@@ -749,6 +749,10 @@ spec:
                   type: object
                 maxItems: 64
                 type: array
+              declaredGeneration:
+                description: Last generation whose settings have all reached an external broker.
+                format: int64
+                type: integer
               effective:
                 description: Values in use, including defaults. Absent for an external broker.
                 properties:

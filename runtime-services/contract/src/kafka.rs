@@ -132,6 +132,10 @@ pub struct Visit {
     pub purpose: Purpose,
     /// The agent handles at most [`Self::RECORDS_MAX`] records in one call.
     pub limit: u32,
+    /// [`Visited::ends`] of the previous call of one command. Without them, it would meet its own too large records
+    /// again if another command removes some of the others.
+    #[serde(default)]
+    pub ends: BTreeMap<i32, i64>,
 }
 
 impl Visit {
@@ -165,6 +169,9 @@ pub struct Visited {
     /// Number of those that were too large to be requeued. They are now the newest records of their topic.
     #[serde(default)]
     pub too_large: u32,
+    /// By partition, the offset before which records were taken.
+    #[serde(default)]
+    pub ends: BTreeMap<i32, i64>,
     /// Only for [`Purpose::Peek`].
     pub records: Vec<Record>,
 }

@@ -1,6 +1,6 @@
 //! The topics of a Kafka, through the agent of its broker.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use anyhow::{Context as _, anyhow, bail};
 use http::{
@@ -75,6 +75,7 @@ pub(super) async fn peek(
         topic: topic.to_owned(),
         purpose: Purpose::Peek { filter },
         limit,
+        ends: BTreeMap::new(),
     };
     let visited: Visited = call(broker, Visit::PATH, &visit, BATCH_TIMEOUT, cluster).await?;
     let views = visited.records.into_iter().map(View::try_from);
@@ -93,12 +94,13 @@ pub(super) async fn remove(
         return Err(Failure::Unfit(message.to_owned()));
     }
     let total = records(broker, topic, cluster).await?.min(limit);
-    let (mut removed, mut too_large) = (0, 0);
+    let (mut removed, mut too_large, mut ends) = (0, 0, BTreeMap::new());
     while removed < total {
         let visit = Visit {
             topic: topic.to_owned(),
             purpose: purpose.clone(),
             limit: total - removed,
+            ends,
         };
         let visited = call::<Visited>(broker, Visit::PATH, &visit, BATCH_TIMEOUT, cluster).await;
         let visited =
@@ -108,6 +110,7 @@ pub(super) async fn remove(
         }
         removed += visited.count;
         too_large += visited.too_large;
+        ends = visited.ends;
     }
     if too_large > 0 {
         return Err(anyhow!(

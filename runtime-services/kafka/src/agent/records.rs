@@ -49,7 +49,10 @@ impl Agent {
             .map_or(0, |it| it.partitions().len());
         let partitions = u32::try_from(partitions).ok().filter(|count| *count > 0);
         let missing = KafkaError::MetadataFetch(RDKafkaErrorCode::UnknownTopicOrPartition);
-        let extents = self.extents(topic, partitions.ok_or(missing)?)?;
+        let mut extents = self.extents(topic, partitions.ok_or(missing)?)?;
+        for extent in &mut extents {
+            extent.end = *visit.ends.get(&extent.partition).unwrap_or(&extent.end);
+        }
         let (mut taken, mut count, mut bytes) = (Vec::new(), 0, 0);
         for record in self.read(topic, &extents)?.take(SEARCHED_MAX) {
             let record = record?;
@@ -85,6 +88,10 @@ impl Agent {
         Ok(Visited {
             count,
             too_large,
+            ends: extents
+                .iter()
+                .map(|extent| (extent.partition, extent.end))
+                .collect(),
             records,
         })
     }

@@ -10,7 +10,7 @@ use orlop_plan::{
     RabbitMqSource, ReadFailure,
     broker::{
         BrokerReading,
-        reading::{Cluster, Placement},
+        reading::{Cluster, Placement, QueueKind},
     },
 };
 use serde::Deserialize;
@@ -141,7 +141,11 @@ fn describe(
             .iter()
             .map(|it| host(it))
             .collect(),
-        is_quorum: queue.kind == "quorum",
+        kind: match &*queue.kind {
+            "quorum" => QueueKind::Quorum,
+            "stream" => QueueKind::Stream,
+            _ => QueueKind::Classic,
+        },
         vhost: queue.vhost,
         queue: queue.name,
     });
@@ -159,7 +163,7 @@ fn describe(
             |it: &&Placement| it.vhost == vhost && !it.queue.contains(['"', '\\', '\n']);
         let queues = placements.iter().filter(is_counted);
         queues
-            .filter(|it| it.is_quorum && it.nodes.contains(node))
+            .filter(|it| it.is_quorum() && it.nodes.contains(node))
             .all(|it| {
                 let newest = applied
                     .values()

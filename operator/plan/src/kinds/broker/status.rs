@@ -32,6 +32,24 @@ impl Pass<'_> {
         self.broker.tier.cause(reason, detail)
     }
 
+    /// Whether a time on the broker, such as that for which it keeps dead letters, may be lowered to the declared one.
+    ///
+    /// Two applications can declare one queue of an external broker with different times, and would overwrite each
+    /// other for ever. So each spec lowers a time only once. After that the longer time stays, which deletes nothing.
+    pub(super) fn may_shorten(self) -> bool {
+        self.declared_generation(false)
+            .is_none_or(|declared| Some(declared) != self.broker.generation)
+    }
+
+    /// The record for [`Self::may_shorten`]. `has_settings`: whether the broker was seen with all that the spec declares.
+    pub(super) fn declared_generation(self, has_settings: bool) -> Option<i64> {
+        match self.broker.nodes() {
+            Some(_) => None,
+            None if has_settings => self.broker.generation,
+            None => self.recorded?.declared_generation,
+        }
+    }
+
     /// `queues` are the declared ones that exist, or `None` without a recent answer.
     pub(super) fn status(
         self,

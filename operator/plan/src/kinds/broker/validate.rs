@@ -34,6 +34,7 @@ pub struct ValidatedBroker {
     pub(super) hosting: Hosting,
     pub(super) pods: PodOptions,
     pub(super) cluster_domain: String,
+    pub(super) generation: Option<i64>,
 }
 
 #[derive(Clone, Debug)]
@@ -90,6 +91,7 @@ pub(super) fn validate(
         hosting,
         pods: spec.pods.clone(),
         cluster_domain: settings.cluster_domain.clone(),
+        generation: object.metadata.generation,
     })
 }
 

@@ -68,9 +68,23 @@ impl Cluster {
 pub struct Placement {
     pub vhost: String,
     pub queue: String,
-    /// Only a quorum queue can move to other nodes.
-    pub is_quorum: bool,
+    pub kind: QueueKind,
     pub nodes: BTreeSet<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum QueueKind {
+    Classic,
+    Quorum,
+    Stream,
+}
+
+impl Placement {
+    /// Only a quorum queue can move to other nodes.
+    #[must_use]
+    pub fn is_quorum(&self) -> bool {
+        self.kind == QueueKind::Quorum
+    }
 }
 
 /// A resource that is nearly used up.

@@ -11,7 +11,7 @@ use orlop_plan::{
     Action, Kind, Object, Write,
     broker::{
         self,
-        reading::{Cluster, Placement},
+        reading::{Cluster, Placement, QueueKind},
     },
 };
 use serde_json::{Value, json};
@@ -55,7 +55,7 @@ impl World {
         let placement = |queue: &String| Placement {
             vhost: "orlop".to_owned(),
             queue: queue.clone(),
-            is_quorum: true,
+            kind: QueueKind::Quorum,
             nodes: [host("hold")].into(),
         };
         Self {
@@ -418,13 +418,15 @@ fn a_classic_queue_or_a_stream_is_named_and_keeps_its_node_from_being_removed() 
         world.cluster.placements.push(Placement {
             vhost: "orlop".to_owned(),
             queue: "legacy".to_owned(),
-            is_quorum: false,
+            kind: QueueKind::Stream,
             nodes: nodes.iter().map(|node| host(node)).collect(),
         });
         world.observe();
         world.step();
         let (_, message) = world.simulation.ready();
         assert!(message.contains("loss of a node: 'legacy'"), "{message}");
+        let lacks_copies = message.contains("give them a copy there: 'legacy'");
+        assert_eq!(lacks_copies, nodes.len() < 3, "{message}");
         world.resize(1).step();
         let (reason, message) = world.simulation.ready();
         assert_eq!(reason, Reason::ResizeBlocked);

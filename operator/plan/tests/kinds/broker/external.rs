@@ -1,6 +1,7 @@
 //! Brokers that run elsewhere: the binding that follows the user's Secret, and what Orlop changes in them.
 
 use k8s_openapi::{ByteString, api::core::v1::Secret};
+use orlop_contract::kafka::{State, TopicState};
 use orlop_crds::Reason;
 use orlop_plan::{Action, Images, Kind, broker};
 use serde_json::{Value, json};
@@ -55,6 +56,47 @@ fn a_rabbitmq_gets_only_queues_and_policies() {
         };
         assert!(name.contains("letters"), "{name}");
         assert_eq!((task.source.port, &*task.source.vhost), (443, "/shop"));
+    }
+}
+
+#[test]
+fn each_spec_lowers_the_retention_of_a_topic_once_and_always_raises_it() {
+    const HOUR: i64 = 3_600_000;
+    let topics = json!({"topics": [{"name": "letters", "deadLetter": {"keep": "1h"}}]});
+    let access = [
+        ("bootstrap-servers", "mq:9092"),
+        ("security-protocol", "PLAINTEXT"),
+    ];
+    let mut simulation = external("kafka", &topics, &access);
+    // Each line has the generation of the spec, and the retention that this or another application has set.
+    for (generation, present, is_changed) in [
+        (1, 2 * HOUR, true),
+        // The first command may have failed.
+        (1, 2 * HOUR, true),
+        (1, HOUR, false),
+        (1, HOUR / 2, true),
+        (1, 2 * HOUR, false),
+        (1, -1, false),
+        (2, -1, true),
+    ] {
+        let topic = TopicState {
+            partitions: 1,
+            retention_millis: Some(present),
+            ..TopicState::default()
+        };
+        let topics = ["letters", "letters.dead"].map(|name| (name.to_owned(), topic.clone()));
+        let state = State {
+            topics: topics.into(),
+            ..State::default()
+        };
+        simulation.tier.metadata.generation = Some(generation);
+        super::kafka::run(&mut simulation, &state);
+        let plan = simulation.plan();
+        assert_eq!(plan.actions.len(), usize::from(is_changed), "{present}");
+        simulation.tier.status = Some(plan.status);
+        let message = simulation.ready().1;
+        let is_kept = !is_changed && present != HOUR;
+        assert_eq!(message.contains("longer retention"), is_kept, "{message}");
     }
 }
 

@@ -20,7 +20,7 @@ fn kafka(nodes: u32, topic: &Value) -> Simulation {
 }
 
 /// Lets all pods run, and the agent answer with this state.
-fn run(simulation: &mut Simulation, state: &State) {
+pub(super) fn run(simulation: &mut Simulation, state: &State) {
     simulation.run_pods();
     for object in &mut simulation.observed.children {
         if let Object::Deployment(agent) = object {

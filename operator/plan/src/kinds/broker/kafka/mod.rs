@@ -5,7 +5,7 @@ mod binding;
 mod build;
 mod copies;
 
-use std::collections::BTreeMap;
+use std::{cmp::Ordering, collections::BTreeMap};
 
 use orlop_contract::{
     kafka::{Declare, State, StateRequest, TOKEN_KEY},
@@ -118,7 +118,9 @@ pub(super) fn plan(pass: Pass<'_>, kafka: &DeclaredKafka) -> Report<BrokerTierSt
     let lacks_copies = nodes
         .zip(state)
         .and_then(|(nodes, state)| copies::too_few(nodes, state));
+    let has_settings = state.is_some_and(|state| differing(pass, kafka, state).next().is_none());
     let status = BrokerTierStatus {
+        declared_generation: pass.declared_generation(has_settings),
         endpoint: entries.ok().and_then(|mut entries| entries.remove("uri")),
         replication: lacks_copies
             .map(|_| Replication::Incomplete)
@@ -132,7 +134,9 @@ pub(super) fn plan(pass: Pass<'_>, kafka: &DeclaredKafka) -> Report<BrokerTierSt
         let (source, declare) = (source.clone()?, declare.clone());
         Some(Action::Kafka(Box::new(KafkaTask { source, declare })))
     };
-    let changed = state.into_iter().flat_map(|state| differing(kafka, state));
+    let changed = state
+        .into_iter()
+        .flat_map(|state| differing(pass, kafka, state));
     let report = Report {
         wake_at: count_at,
         actions: changed.filter_map(task).collect(),
@@ -244,26 +248,47 @@ fn readiness(
         .broker
         .nodes()
         .and_then(|nodes| copies::too_few(nodes, state));
+    let longer = kafka
+        .topics
+        .iter()
+        .find(|topic| !pass.may_shorten() && retention(topic, state) == Some(Ordering::Greater))
+        .map(|topic| format!("; '{}' has a longer retention than declared", topic.topic));
     let declared = format!(
-        "topics declared: {}{}{}",
+        "topics declared: {}{}{}{}",
         declared.count(),
         larger.unwrap_or_default(),
+        longer.unwrap_or_default(),
         too_few.unwrap_or_default()
     );
     Some(pass.available(&declared, counts))
 }
 
 /// The topics that are missing, or have fewer partitions or another retention than the spec declares.
-fn differing<'a>(kafka: &'a DeclaredKafka, state: &'a State) -> impl Iterator<Item = &'a Declare> {
-    kafka.topics.iter().filter(|declared| {
-        state.topics.get(&declared.topic).is_none_or(|topic| {
-            let retentions = topic
-                .retention_millis
-                .zip(declared.retention_millis.declared());
-            Some(topic.partitions) < declared.partitions.declared()
-                || retentions.is_some_and(|(present, wanted)| present != wanted)
-        })
+fn differing<'a>(
+    pass: Pass<'a>,
+    kafka: &'a DeclaredKafka,
+    state: &'a State,
+) -> impl Iterator<Item = &'a Declare> {
+    kafka.topics.iter().filter(move |declared| {
+        let partitions = state
+            .topics
+            .get(&declared.topic)
+            .map(|topic| topic.partitions);
+        partitions.is_none()
+            || partitions < declared.partitions.declared()
+            || match retention(declared, state) {
+                Some(Ordering::Less) => true,
+                Some(Ordering::Greater) => pass.may_shorten(),
+                Some(Ordering::Equal) | None => false,
+            }
     })
+}
+
+/// How the retention of a topic compares with the declared one. A negative retention has no end.
+fn retention(declared: &Declare, state: &State) -> Option<Ordering> {
+    let present = state.topics.get(&declared.topic)?.retention_millis?;
+    let wanted = declared.retention_millis.declared()?;
+    Some(present.cast_unsigned().cmp(&wanted.cast_unsigned()))
 }
 
 /// The declared topics that exist with the topic for their dead letters.

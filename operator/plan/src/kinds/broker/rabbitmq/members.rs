@@ -100,7 +100,7 @@ impl Members {
         !self.is_removing
             && self.count >= 3
             && self.are_in_sync(nodes, reading)
-            && placements.all(|it| !it.is_quorum || it.nodes.len() >= 3)
+            && placements.all(|it| !it.is_quorum() || it.nodes.len() >= 3)
     }
 
     /// `reading` is a recent answer from a time at which the staying nodes were ready.
@@ -189,7 +189,7 @@ impl Members {
         let leaving: Vec<_> = (first..self.count).map(|index| nodes.host(index)).collect();
         // A classic queue would be lost. A stream would still count that node, and could lose its majority.
         let is_fixed = |queue: &&Placement| {
-            !queue.is_quorum && leaving.iter().any(|host| queue.nodes.contains(host))
+            !queue.is_quorum() && leaving.iter().any(|host| queue.nodes.contains(host))
         };
         if let Some(fixed) = cluster.placements.iter().find(is_fixed) {
             let cause = format!(
@@ -238,7 +238,7 @@ fn mark_claim(pass: Pass<'_>, nodes: &Nodes, index: u8, wanted: bool) -> Option<
 /// at a time.
 fn missing_members(cluster: &Cluster, nodes: &Nodes, count: u8) -> Vec<Action> {
     let hosts: Vec<_> = (0..count).map(|index| nodes.host(index)).collect();
-    let queues = cluster.placements.iter().filter(|it| it.is_quorum);
+    let queues = cluster.placements.iter().filter(|it| it.is_quorum());
     let missing = queues.filter_map(|queue| {
         let host = hosts.iter().find(|host| !queue.nodes.contains(*host))?;
         Some(Action::AddMember(member(queue, host)))

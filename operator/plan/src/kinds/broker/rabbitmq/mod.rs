@@ -50,10 +50,11 @@ struct Hosted {
 }
 
 pub(super) fn plan(pass: Pass<'_>, queues: &[DeclaredQueue]) -> Report<BrokerTierStatus> {
-    let hosted = match &pass.broker.hosting {
+    let mut hosted = match &pass.broker.hosting {
         Hosting::Own(nodes) => with_nodes(pass, nodes, queues),
         Hosting::External { secret } => without_nodes(pass, secret, queues),
     };
+    hosted.topology.keeps_longer_times = !pass.may_shorten();
     let snapshot = pass.observed.snapshots.rabbitmq.as_ref();
     let reading = snapshot.and_then(|snapshot| snapshot.recent(pass.now));
     let difference = reading.map(|reading| hosted.topology.diff(reading));
@@ -68,7 +69,11 @@ pub(super) fn plan(pass: Pass<'_>, queues: &[DeclaredQueue]) -> Report<BrokerTie
         let names = queues.iter().map(|queue| queue.name.clone());
         names.filter(|name| difference.is_declared(name)).collect()
     });
+    let has_settings = difference
+        .as_ref()
+        .is_some_and(|difference| difference.actions.is_empty());
     let status = BrokerTierStatus {
+        declared_generation: pass.declared_generation(has_settings),
         endpoint: hosted.status.endpoint,
         members: hosted.status.members,
         is_removing_member: hosted.status.is_removing_member,

@@ -12,7 +12,7 @@ use crate::{
     ReadFailure, Readiness,
     kinds::broker::{auth_name, counts::Counts, status::Pass},
     program::job,
-    protocols::rabbitmq::reading::{Alarm, BrokerReading},
+    protocols::rabbitmq::reading::{Alarm, BrokerReading, QueueKind},
     tier::nodes::Nodes,
 };
 
@@ -62,9 +62,22 @@ pub(super) fn of_answer(
         .cluster
         .iter()
         .flat_map(|cluster| &cluster.placements);
-    let of_other_types = placements.filter(|placement| !placement.is_quorum);
+    let of_other_types = placements.filter(|placement| !placement.is_quorum());
+    let node_count = reading
+        .cluster
+        .as_ref()
+        .map_or(0, |cluster| cluster.members.len());
+    let partial_streams = of_other_types.clone().filter(|placement| {
+        placement.kind == QueueKind::Stream && placement.nodes.len() < node_count
+    });
     let declared = format!(
-        "queues declared: {declared}{}{}{}{}",
+        "queues declared: {declared}{}{}{}{}{}",
+        remark(
+            "streams that refuse consumers on some nodes until you give them a copy there",
+            &partial_streams
+                .map(|placement| placement.queue.clone())
+                .collect()
+        ),
         remark(
             "classic queues or streams, which may not survive the loss of a node",
             &of_other_types

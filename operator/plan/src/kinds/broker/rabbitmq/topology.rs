@@ -29,6 +29,8 @@ pub(crate) struct Topology {
     policies: BTreeMap<String, (Purpose, Policy)>,
     /// In the order of their declaration. A queue comes after its dead-letter queue.
     queues: Vec<String>,
+    /// Whether a policy stays if it keeps messages for longer than declared. Another application may have set it.
+    pub(crate) keeps_longer_times: bool,
 }
 
 /// What a queue is for, and whether the spec has the settings of its policy.
@@ -116,6 +118,7 @@ const CONSUMER_TIMEOUT: Duration =
 /// Upper bound of `spec.handler.http.timeout` of a WorkerPool.
 const HANDLER_TIMEOUT_MAX_MINS: u64 = 10;
 
+const TIME_TO_LIVE: &str = "message-ttl";
 const QUEUE_TYPE: &str = "x-queue-type";
 const QUORUM: &str = "quorum";
 
@@ -152,7 +155,7 @@ impl Topology {
                 is_declared: keep_dead_letters.declared().is_some(),
             },
             [
-                ("message-ttl", milliseconds(keep_dead_letters.value())),
+                (TIME_TO_LIVE, milliseconds(keep_dead_letters.value())),
                 ("delivery-limit", Argument::Number(UNLIMITED)),
             ],
         );
@@ -168,7 +171,7 @@ impl Topology {
         );
         let delays = queue::retry_delays(*attempts, *backoff, *max_backoff);
         for (place, delay) in delays.into_iter().enumerate() {
-            let ttl = [("message-ttl", milliseconds(delay))];
+            let ttl = [(TIME_TO_LIVE, milliseconds(delay))];
             self.put(
                 &queue::retry(name, place + 1),
                 Purpose::Retries {
@@ -288,6 +291,18 @@ impl Topology {
         let (is_own_broker, is_own_queue) = (self.has_own_broker(), has_own_policy(queue, reading));
         if !reading.queues.contains_key(queue) {
             return !serves_refused_queue(queue, reading);
+        }
+        let time = |policy: &Policy| match policy.definition.get(TIME_TO_LIVE) {
+            Some(Argument::Number(millis)) => Some(*millis),
+            _ => None,
+        };
+        let live = reading.policies.get(&policy_name(queue)).and_then(time);
+        let declared = self
+            .policies
+            .get(queue)
+            .and_then(|(_, policy)| time(policy));
+        if self.keeps_longer_times && declared.is_some() && live > declared {
+            return false;
         }
         match purpose {
             Purpose::Jobs => is_own_broker || is_own_queue,

@@ -248,6 +248,25 @@ fn the_defaults_of_a_second_application_do_not_replace_the_settings_of_the_first
 }
 
 #[test]
+fn of_two_applications_that_declare_one_queue_the_longer_keep_stays() {
+    let [short, long] = [1, 2].map(|minutes| Topology {
+        keeps_longer_times: true,
+        ..external(Some(Duration::from_mins(minutes)))
+    });
+    let mut reading = BrokerReading::default();
+    apply_all(&short, &mut reading);
+    apply_all(&long, &mut reading);
+    assert_eq!(number(&reading, "jobs.dead", "message-ttl"), Some(120_000));
+    let diff = short.diff(&reading);
+    assert_eq!(diff.actions, []);
+    assert!(diff.with_other_settings.iter().eq(["jobs.dead"]));
+
+    // A new spec lowers it.
+    apply_all(&external(Some(Duration::from_mins(1))), &mut reading);
+    assert_eq!(number(&reading, "jobs.dead", "message-ttl"), Some(60_000));
+}
+
+#[test]
 fn the_policy_of_a_queue_that_another_application_is_about_to_create_stays() {
     let mut reading = BrokerReading::default();
     apply_all(&external(None), &mut reading);
