@@ -197,6 +197,26 @@ fn a_restarted_replica_is_promoted_if_the_volume_of_its_primary_is_lost() {
 }
 
 #[test]
+fn the_user_decides_on_a_replica_with_the_keys_from_before_its_removal() {
+    let mut simulation = formed();
+    let primary = restart_replicas(&mut simulation, 1);
+    let of_shard = simulation.cluster.own().filter(|node| node.shard == 1);
+    let lost = &simulation.cluster.nodes[primary].name;
+    let replicas = of_shard
+        .map(|node| node.name.clone())
+        .filter(|name| name != lost);
+    simulation.cluster.shape.outdated_volumes = replicas.collect();
+    simulation.cluster.lose_volume(primary);
+    simulation.tick().unwrap();
+    simulation.until_ready(90_000).unwrap_err();
+    let Some(CacheCause::OnlyOldKeys { promotion, .. }) = cause(&simulation) else {
+        panic!("{:?}", cause(&simulation));
+    };
+    simulation.cluster.shape.promotion = Some(promotion);
+    simulation.until_ready(90_000).unwrap();
+}
+
+#[test]
 fn the_user_decides_on_a_restarted_replica_while_its_primary_is_away() {
     let mut simulation = formed();
     let primary = restart_replicas(&mut simulation, 1);

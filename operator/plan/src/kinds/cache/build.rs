@@ -20,7 +20,7 @@ use super::{
         self, ACCESS_PATH, APP_USER, BUS_PORT, CONF, CONFIG_PATH, DATA_PATH, PORT, Passwords,
         REPLICATION, SENTINEL_CONF, SENTINEL_USERS, USERS,
     },
-    proxy, sentinels, sizes,
+    kept_volumes, proxy, sentinels, sizes,
     tls::Certificate,
     validate::ValidatedCache,
     zones,
@@ -116,7 +116,7 @@ pub(super) fn objects(
     let CacheCredentials(all) = credentials;
     let leads_to_proxy = cache.proxy.iter().any(|it| proxy::serves(it, observed));
     let mut objects: Vec<Object> = vec![
-        all.auth(&cache.tier).into(),
+        kept_volumes::with_mode(all.auth(&cache.tier), cache).into(),
         access(cache, credentials).into(),
         binding(cache, all, certificate).into(),
         config_map(cache).into(),

@@ -39,6 +39,8 @@ pub enum CacheCause {
     /// The primary of a shard does not answer, and the data of its replicas is too old for an
     /// automatic failover. The user decides whether a replica is promoted.
     PromotionNeeded { shard: u16, promotion: Promotion },
+    /// The same, but the only replica has the keys from before its removal.
+    OnlyOldKeys { shard: u16, promotion: Promotion },
     /// Nothing records the last primary of a cache without shards, and the volumes have different
     /// numbers of keys. Each node that has keys comes with that number.
     CopiesDiffer(Vec<(Promotion, u64)>),
@@ -164,6 +166,7 @@ impl CacheCause {
             | Self::DataLost { .. }
             | Self::OwnersMissing
             | Self::ScriptRuns(_)
+            | Self::OnlyOldKeys { .. }
             | Self::PromotionNeeded { .. } => Reason::ShardLost,
             Self::CopiesDiffer(_)
             | Self::DuplicateIdentity { .. }
@@ -199,6 +202,13 @@ impl CacheCause {
                 format!(
                     "bring back the primary, or accept the loss with the annotation \
                      `{annotation}: {promotion}` on the CacheTier"
+                ),
+            ),
+            Self::OnlyOldKeys { promotion, .. } => Fix::run(
+                [promote(promotion)],
+                format!(
+                    "bring back the primary, or accept the old keys with the annotation `{annotation}: {promotion}` \
+                     on the CacheTier, or delete the claim and the pod of that replica"
                 ),
             ),
             Self::CopiesDiffer(copies) => {
@@ -283,12 +293,14 @@ impl fmt::Display for CacheCause {
                 f,
                 "the primary of shard {shard} does not answer, and a replica takes over"
             ),
-            Self::PromotionNeeded { shard, promotion } => write!(
-                f,
-                "the primary of shard {shard} does not answer, and its replica {} cannot take over by \
-                 itself and may lack the last writes",
-                promotion.pod
-            ),
+            Self::PromotionNeeded { shard, promotion } => {
+                let state = "cannot take over by itself and may lack the last writes";
+                f.write_str(&without_primary(*shard, promotion, state))
+            }
+            Self::OnlyOldKeys { shard, promotion } => {
+                let state = "has only the keys from before its removal";
+                f.write_str(&without_primary(*shard, promotion, state))
+            }
             Self::CopiesDiffer(copies) => f.write_str(&different_copies(copies)),
             Self::BalancingZones { shard } => {
                 write!(f, "the primary of shard {shard} moves to another zone")
@@ -351,6 +363,11 @@ impl fmt::Display for CacheCause {
             ),
         }
     }
+}
+
+fn without_primary(shard: u16, replica: &Promotion, state: &str) -> String {
+    let pod = &replica.pod;
+    format!("the primary of shard {shard} does not answer, and its replica {pod} {state}")
 }
 
 fn different_copies(copies: &[(Promotion, u64)]) -> String {

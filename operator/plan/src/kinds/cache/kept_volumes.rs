@@ -2,22 +2,26 @@
 //!
 //! Any volume of a shard may have belonged to its primary. So a cache that is applied again with fewer replicas
 //! first starts a node for each of them, and then shrinks as usual. Missing shards need no such search, because
-//! the other nodes report their slots. A cache without shards has no such report, so it looks for a second shard.
+//! the other nodes report their slots. No node reads the files of the other mode, so the kept Secret records the mode.
 //!
 //! The claim of a replica that was removed earlier also stays, with outdated data. It is marked at its removal,
-//! and starts no node. If its replica returns to a cache without shards, the mark stays until the node has copied
+//! and starts no node. If its replica returns, the mark stays until the node has copied
 //! the present keys, so that the old ones never replace them.
 
 use std::collections::BTreeSet;
 
-use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Secret};
 use orlop_crds::{Fix, Reason, RootCause};
 
 use super::{Size, progress::Progress, validate::ValidatedCache};
 use crate::{
     ObjectName, Observed, Write,
+    kube::metadata::annotation,
     tier::{Volumes, is_emptied, may_have_data, set_emptied},
 };
+
+const MODE: &str = "orlop.dev/cache-mode";
+const SHARDED: &str = "Sharded";
 
 /// The claims that a deleted cache could have left in addition to those of the declared nodes.
 pub(super) fn further_claims(cache: &ValidatedCache) -> Vec<ObjectName> {
@@ -32,15 +36,38 @@ pub(super) fn further_claims(cache: &ValidatedCache) -> Vec<ObjectName> {
         .collect()
 }
 
-/// Why a new cache without shards must not start: it would be ready with the keys of one of several shards.
+/// The Secret with the credentials, which stays as long as the volumes, and with the mode that they were written in.
+pub(super) fn with_mode(mut secret: Secret, cache: &ValidatedCache) -> Secret {
+    let annotations = secret.metadata.annotations.get_or_insert_default();
+    annotations.insert(MODE.to_owned(), mode(cache).to_owned());
+    secret
+}
+
+fn mode(cache: &ValidatedCache) -> &'static str {
+    if cache.is_replicated() {
+        "Replicated"
+    } else {
+        SHARDED
+    }
+}
+
+/// Why a new cache must not start: it would be ready without the keys that its volumes have in the other mode.
 pub(super) fn other_mode(cache: &ValidatedCache, observed: &Observed) -> Option<RootCause> {
     let is_new = cache.formation.is_none() && observed.stateful_sets().next().is_none();
-    let mut kept = with_data(cache, observed).filter(|_| is_new && cache.is_replicated());
-    kept.find(|(_, shard)| *shard > 0)?;
-    let detail = "the kept volumes are those of a cache with several shards, and `mode: Replicated` would \
-                  have the keys of only the first one";
+    let kept = with_data(cache, observed).filter(|_| is_new);
+    let last_shard = kept.map(|(_, shard)| shard).max()?;
+    let secret = observed.secret(&cache.tier.auth_secret());
+    let recorded = secret.and_then(|secret| annotation(&secret.metadata, MODE));
+    // The Secret may be lost, or from a version without this record.
+    let earlier = recorded
+        .or((last_shard > 0).then_some(SHARDED))
+        .filter(|earlier| *earlier != mode(cache))?;
+    let detail = format!(
+        "the kept volumes are those of a cache with `mode: {earlier}`, and `mode: {}` would have none of their keys",
+        mode(cache)
+    );
     let fix = "the mode of an existing cache cannot change, so remove the cache, and add it again with its \
-               earlier mode and `shards`; for an empty cache, delete all its claims or choose another name";
+               earlier mode and size; to give its keys up, delete all its claims or choose another name";
     Some(
         cache
             .tier
@@ -59,11 +86,10 @@ pub(super) fn running_size(cache: &ValidatedCache, observed: &Observed) -> Size 
     cache.shape.size_with(kept.map(|(pod, _)| pod))
 }
 
-/// The pods of a cache without shards whose claims are marked.
-pub(super) fn outdated(cache: &ValidatedCache, observed: &Observed) -> BTreeSet<String> {
+/// The pods whose claims are marked.
+pub(super) fn outdated(observed: &Observed) -> BTreeSet<String> {
     let claims = observed.claims.iter();
-    let marked =
-        claims.filter(|claim| cache.is_replicated() && may_have_data(claim) && is_emptied(claim));
+    let marked = claims.filter(|claim| may_have_data(claim) && is_emptied(claim));
     marked.filter_map(pod_of).map(str::to_owned).collect()
 }
 
@@ -79,8 +105,7 @@ pub(super) fn marks(
         let pod = pod_of(claim)?;
         let (shard, index) = cache.shape.position(pod)?;
         let node = progress.and_then(|progress| progress.nodes.get(pod));
-        // In a cluster the slots decide whose keys count.
-        let is_current = !cache.is_replicated() || node.is_some_and(|node| node.ready);
+        let is_current = node.is_some_and(|node| node.ready);
         match (size.contains(shard, index), is_emptied(claim)) {
             (true, true) if is_current => set_emptied(&cache.tier, claim, false),
             (false, false) if removes_nodes => set_emptied(&cache.tier, claim, true),

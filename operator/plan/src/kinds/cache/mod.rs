@@ -198,7 +198,7 @@ fn plan(
     let shape = Shape {
         restarts: restarts::of(&without_removals, observed),
         stopping: stopping.collect(),
-        outdated_volumes: kept_volumes::outdated(cache, observed),
+        outdated_volumes: kept_volumes::outdated(observed),
         ..cache.shape.clone()
     };
 

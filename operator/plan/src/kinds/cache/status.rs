@@ -163,9 +163,9 @@ impl View<'_> {
     /// seconds earlier, and nobody should be told to give up writes then.
     fn primary_may_be_starting(&self, cause: &CacheCause) -> bool {
         let is_concerned = |shard_of_pod: u16| match cause {
-            CacheCause::PromotionNeeded { shard, .. } | CacheCause::ShardDown { shard, .. } => {
-                *shard == shard_of_pod
-            }
+            CacheCause::PromotionNeeded { shard, .. }
+            | CacheCause::OnlyOldKeys { shard, .. }
+            | CacheCause::ShardDown { shard, .. } => *shard == shard_of_pod,
             CacheCause::NoMajority { .. } | CacheCause::OwnersMissing => true,
             _ => false,
         };
@@ -288,7 +288,7 @@ impl View<'_> {
     fn nodes(&self, recorded: Option<&CacheTierStatus>) -> Vec<CacheNode> {
         let shape = &self.cache.shape;
         // Claims are read as long as a node is not ready, so the removal of a mark is repeated if it fails.
-        let outdated = kept_volumes::outdated(self.cache, self.observed);
+        let outdated = kept_volumes::outdated(self.observed);
         let node = |(shard, index)| {
             let name = shape.stateful_set(shard, index);
             let last =

@@ -160,7 +160,8 @@ fn shard_down(cluster: &ClusterView<'_>, shard: u16) -> CacheCause {
 /// that was restarted or disconnected since, even if the primary is lost for ever. The operator
 /// promotes such a replica in two cases: the volume of the primary does not exist any more, so no
 /// node has newer data, or the user accepts the loss of the last writes. The same holds for any replica
-/// if too few primaries are left to elect it, as in a cache with one shard.
+/// if too few primaries are left to elect it, as in a cache with one shard. A replica that has returned after its
+/// removal may have keys that are months old, so only the user promotes it.
 fn replace_primary(cluster: &ClusterView<'_>, shard: u16, owner: &NodeId) -> Result<(), Pending> {
     let replicas: Vec<_> = cluster
         .nodes_of(shard)
@@ -176,7 +177,8 @@ fn replace_primary(cluster: &ClusterView<'_>, shard: u16, owner: &NodeId) -> Res
         return Err(failing_over.into());
     }
     // No replica knows how old its data is after a restart. The number of keys is the best measure.
-    let rank = |node: &&LiveNode<'_>| outdated_keys(node).unwrap_or(u64::MAX);
+    let was_removed = |node: &LiveNode<'_>| cluster.shape.outdated_volumes.contains(&node.name);
+    let rank = |node: &&LiveNode<'_>| (!was_removed(node), outdated_keys(node).unwrap_or(u64::MAX));
     let Some(best) = replicas.into_iter().max_by_key(rank) else {
         let no_majority = CacheCause::NoMajority { primaries, shards };
         return Err(if has_majority {
@@ -194,7 +196,8 @@ fn replace_primary(cluster: &ClusterView<'_>, shard: u16, owner: &NodeId) -> Res
             .get(owner)
             .map_or(0, |member| member.epoch),
     };
-    if cluster.is_complete() || cluster.shape.promotion.as_ref() == Some(&promotion) {
+    let has_newest_keys = cluster.is_complete() && !was_removed(best);
+    if has_newest_keys || cluster.shape.promotion.as_ref() == Some(&promotion) {
         let promote = if has_majority {
             Command::Promote
         } else {
@@ -207,6 +210,9 @@ fn replace_primary(cluster: &ClusterView<'_>, shard: u16, owner: &NodeId) -> Res
     };
     if let Some(primary) = cluster.missing.iter().find(is_loading) {
         return Err(CacheCause::Loading(vec![primary.name.clone()]).into());
+    }
+    if was_removed(best) {
+        return Err(CacheCause::OnlyOldKeys { shard, promotion }.into());
     }
     Err(CacheCause::PromotionNeeded { shard, promotion }.into())
 }

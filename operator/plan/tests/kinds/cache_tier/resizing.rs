@@ -112,10 +112,7 @@ fn a_cache_that_is_applied_again_starts_each_replica_that_it_had_last() {
     ] {
         let claims = vec![claim("0-0", true), kept.clone(), claim("2-2", true)];
         let mut simulation = without_replicas(Simulation::new(), claims);
-        assert_eq!(
-            marks(&mut simulation),
-            [("data-cache-0-0-0".to_owned(), false)]
-        );
+        assert_eq!(marks(&mut simulation), []);
         simulation.run_pods();
         simulation.pass();
         let mut expected = all.clone();
@@ -160,6 +157,26 @@ fn a_cache_without_shards_does_not_start_on_the_first_of_several_shards() {
     simulation.claims[1] = claim("1-1", true);
     simulation.pass();
     assert_eq!(simulation.stateful_sets(), ["cache-0-0"]);
+}
+
+#[test]
+fn a_cache_that_is_applied_again_starts_only_in_its_earlier_mode() {
+    let modes = [json!({"mode": "Replicated"}), json!({"shards": 1})];
+    for earlier in &modes {
+        let mut deleted = cache(&json!({"valkey": earlier}));
+        deleted.pass();
+        let mut kept = deleted.observed.children;
+        kept.retain(|child| child.name().name == "cache-auth");
+        for mode in &modes {
+            let mut simulation = cache(&json!({"valkey": mode}));
+            simulation.observed.children.clone_from(&kept);
+            simulation.claims = vec![claim("0-0", false)];
+            simulation.pass();
+            let is_refused = simulation.ready().0 == Reason::DataConflict;
+            assert_eq!(is_refused, mode != earlier, "{earlier} to {mode}");
+            assert_eq!(simulation.stateful_sets().is_empty(), is_refused);
+        }
+    }
 }
 
 #[test]
