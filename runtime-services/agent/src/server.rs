@@ -65,6 +65,8 @@ pub struct Content {
     pub until: Option<Timestamp>,
     /// `<namespace>/<name>` of the DatabaseTier that has made the backups.
     pub owner: Option<String>,
+    /// See [`StoreStatus::last_timeline`]. 0 for an engine without timelines.
+    pub last_timeline: u32,
 }
 
 /// What decides whether a backup is due.
@@ -135,6 +137,7 @@ impl<E: Engine> Server<E> {
                 Ok((content, usage)) => {
                     status.backups = content.backups;
                     status.until = content.until;
+                    status.last_timeline = content.last_timeline;
                     status.space = usage.map(Usage::space).unwrap_or_default();
                     // Only a comparison with the database can end this problem.
                     let earlier = status

@@ -55,13 +55,15 @@ impl DataCopy {
     /// The restored node keeps that data until the user confirms the Restore.
     pub(crate) fn replaces(&self, other: &Self) -> bool {
         let is_in = |replaced: &Replaced| {
-            let kept = DataVersion {
-                system_id: replaced.system_id,
-                timeline: replaced.timeline,
-                end: replaced.end.0,
-                ..other.version.clone()
-            };
-            kept.contains(&other.version)
+            replaced.timelines().any(|(timeline, end)| {
+                let kept = DataVersion {
+                    system_id: replaced.system_id,
+                    timeline,
+                    end: end.0,
+                    ..other.version.clone()
+                };
+                kept.contains(&other.version)
+            })
         };
         let mut replaced = self
             .restores
@@ -200,6 +202,9 @@ mod tests {
             (restore.clone(), false),
             (format!("{restore} 7 1 0/4000000"), true),
             (format!("{restore} 7 1 0/5000000"), true),
+            // It has taken over from the other copy before the restore.
+            (format!("{restore} 7 3 0/5000000 1 0/4000000"), true),
+            (format!("{restore} 7 3 0/5000000 1 0/3500000"), false),
             // What it had was older, from another timeline, or from another database.
             (format!("{restore} 7 1 0/3500000"), false),
             (format!("{restore} 7 3 0/5000000"), false),

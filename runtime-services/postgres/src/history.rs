@@ -37,22 +37,33 @@ pub(crate) struct Mark {
     pub(crate) replaced: Option<Replaced>,
 }
 
-/// The end of the data that a restore has moved aside. It has no ancestors, because PostgreSQL reads
-/// only lines of up to 1,024 bytes.
+/// The end of the data that a restore has moved aside. It has only its last ancestor, because PostgreSQL
+/// reads only lines of up to 1,024 bytes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Replaced {
     pub(crate) system_id: u64,
-    pub(crate) timeline: u32,
-    pub(crate) end: Position,
+    timeline: u32,
+    end: Position,
+    /// The timeline before, and its end. An undo on a standby stops the primary first, and the standby takes over.
+    parent: Option<(u32, Position)>,
 }
 
 impl Replaced {
-    pub(crate) const fn of(version: &DataVersion) -> Self {
+    pub(crate) fn of(version: &DataVersion) -> Self {
         Self {
             system_id: version.system_id,
             timeline: version.timeline,
             end: Position(version.end),
+            parent: version
+                .ancestors
+                .last()
+                .map(|(timeline, end)| (*timeline, Position(*end))),
         }
+    }
+
+    /// Each timeline with its end, the newest first.
+    pub(crate) fn timelines(&self) -> impl Iterator<Item = (u32, Position)> {
+        [(self.timeline, self.end)].into_iter().chain(self.parent)
     }
 
     fn parse<'a>(mut words: impl Iterator<Item = &'a str>) -> Option<Self> {
@@ -60,16 +71,18 @@ impl Replaced {
             system_id: words.next()?.parse().ok()?,
             timeline: words.next()?.parse().ok()?,
             end: words.next()?.parse().ok()?,
+            parent: timeline_and_end(words),
         })
     }
 }
 
+fn timeline_and_end<'a>(mut words: impl Iterator<Item = &'a str>) -> Option<(u32, Position)> {
+    Some((words.next()?.parse().ok()?, words.next()?.parse().ok()?))
+}
+
 impl History {
     pub(crate) fn parse(timeline: u32, text: &str) -> Self {
-        let ancestor = |line: &str| {
-            let mut words = line.split_whitespace();
-            Some((words.next()?.parse().ok()?, words.next()?.parse().ok()?))
-        };
+        let ancestor = |line: &str| timeline_and_end(line.split_whitespace());
         let mark = |line: &str| {
             let mut words = line.strip_prefix(MARK)?.split(' ');
             Some(Mark {
@@ -192,14 +205,13 @@ pub(crate) fn is_key_of(key: &str, database: &str) -> bool {
 impl fmt::Display for Mark {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{MARK}{} {} {}", self.key, self.timeline, self.at)?;
-        match &self.replaced {
-            Some(Replaced {
-                system_id,
-                timeline,
-                end,
-            }) => write!(f, " {system_id} {timeline} {end}"),
-            None => Ok(()),
-        }
+        let Some(replaced) = &self.replaced else {
+            return Ok(());
+        };
+        write!(f, " {}", replaced.system_id)?;
+        replaced
+            .timelines()
+            .try_for_each(|(timeline, end)| write!(f, " {timeline} {end}"))
     }
 }
 

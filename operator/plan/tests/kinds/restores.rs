@@ -5,7 +5,9 @@ use orlop_contract::{
     backup::{BackupInfo, Space, StoreProblem, StoreStatus, restore_key},
     postgres::{NodeState, Role},
 };
-use orlop_crds::{Backup, CommonStatus as _, ConditionType, Reason, database_tier::RestoreRecord};
+use orlop_crds::{
+    Backup, CommonStatus as _, ConditionType, Reason, Restore, database_tier::RestoreRecord,
+};
 use orlop_plan::{AgentsReading, Object, Reconcile as _};
 use serde_json::{Value, json};
 
@@ -16,6 +18,11 @@ use crate::{
 
 impl Tier for Backup {
     const KIND: &'static str = "Backup";
+    type Server = ();
+}
+
+impl Tier for Restore {
+    const KIND: &'static str = "Restore";
     type Server = ();
 }
 
@@ -136,15 +143,37 @@ fn the_restored_node_starts_alone_and_without_the_state_of_patroni() {
 }
 
 #[test]
-fn data_from_another_store_gets_a_timeline_after_those_in_the_own_store() {
+fn data_from_another_store_waits_for_the_own_store_and_gets_a_later_timeline() {
     let mut nodes = Nodes::settled(&json!({"postgres": {}, "backup": {}}));
-    nodes.answer(|_, store| store.last_timeline = 5);
     nodes.add_restore(&json!("Accepted"));
-    nodes.settle();
+    let unreadable = StoreProblem::Unreadable("no route to the bucket".to_owned());
+    for (is_read, problem) in [(false, None), (true, Some(unreadable))] {
+        nodes.answer(|_, store| (store.is_read, store.problem) = (is_read, problem));
+        assert_eq!(nodes.settle(), [""; 0]);
+        let message = nodes.simulation.ready().1;
+        assert!(message.contains("the database's own store"), "{message}");
+    }
+
+    nodes.answer(|_, store| store.last_timeline = 5);
+    assert_eq!(nodes.settle(), ["stop 0", "job"]);
     let mut children = nodes.simulation.observed.children.iter();
     let job = children.find(|child| matches!(child, Object::Job(_)));
     let job = job.unwrap().to_value().unwrap().to_string();
     assert!(job.contains(r#"lastTimeline\":5"#), "{job}");
+}
+
+#[test]
+fn a_restore_speaks_of_replaced_data_only_if_the_database_has_some() {
+    let mut restore = Simulation::<Restore>::of("harbour", "back", &json!({"database": "hold"}));
+    restore.tier.status = serde_json::from_value(json!({"phase": "Succeeded"})).unwrap();
+    let mut database = Nodes::settled(&json!({"postgres": {}})).simulation.tier;
+    for (replaced_by, is_mentioned) in [("earlier", false), ("back", true)] {
+        database.status.as_mut().unwrap().old_data =
+            serde_json::from_value(json!([{"restore": replaced_by, "node": 0}])).unwrap();
+        restore.observed.referenced = vec![database.clone().into()];
+        let message = restore.next_ready().1;
+        assert_eq!(message.contains("replaced data"), is_mentioned, "{message}");
+    }
 }
 
 #[test]
@@ -261,6 +290,17 @@ fn a_new_database_starts_only_with_the_data_of_its_restore() {
     assert_eq!(nodes.settle(), ["job"]);
     nodes.end_job("Complete");
     assert_eq!(nodes.settle(), ["start 0"]);
+}
+
+#[test]
+fn an_undo_from_before_the_database_was_applied_again_waits_for_the_node_with_its_data() {
+    let mut nodes = Nodes::new(&json!({"postgres": {}}));
+    nodes.add_restore(&json!("Accepted"));
+    nodes.simulation.observed.restores[0].spec.from =
+        serde_json::from_value(json!({"oldData": "first"})).unwrap();
+    assert_eq!(nodes.settle(), ["start 0"]);
+    nodes.answer(|primary, _| primary.old_data = vec!["first".to_owned()]);
+    assert_eq!(nodes.settle(), ["stop 0", "job"]);
 }
 
 #[test]

@@ -39,7 +39,7 @@ use rustix::process::Signal;
 use tokio::{
     process::{Child, Command},
     sync::watch,
-    time::{sleep, timeout},
+    time::{Instant, sleep, timeout},
 };
 use tokio_util::sync::CancellationToken;
 
@@ -71,6 +71,8 @@ struct Node {
     backup_address: watch::Sender<Option<IpAddr>>,
     /// Whether pushes go to that address.
     is_rerouted: AtomicBool,
+    /// When the process that replays the log has last failed.
+    replay_failed_at: watch::Sender<Option<Instant>>,
 }
 
 impl Node {
@@ -101,6 +103,7 @@ pub(crate) async fn run(config: NodeConfig, stop: CancellationToken) -> Result<(
         health: Health::default(),
         backup_address: watch::Sender::default(),
         is_rerouted: AtomicBool::default(),
+        replay_failed_at: watch::Sender::default(),
     });
     let routes = Router::new()
         .route(STATUS_PATH, get(status))
@@ -162,7 +165,7 @@ async fn run_once(node: &Node, stop: &CancellationToken) -> Result<()> {
     let (mut command, signal) = prepared?;
     let mut server = programs::spawn(&mut command)?;
     if let Some(log) = server.stderr.take() {
-        tokio::spawn(patroni::copy_log(log));
+        tokio::spawn(patroni::copy_log(log, node.replay_failed_at.clone()));
     }
     let ended = match stop.run_until_cancelled(server.wait()).await {
         Some(status) => Err(anyhow!("the server has ended with {}", status?)),

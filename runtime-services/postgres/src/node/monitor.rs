@@ -104,10 +104,7 @@ pub(super) async fn run(node: &Node) -> Result<Infallible> {
             node.health.set_unready();
         }
         if let Some(cluster) = &node.config.patroni
-            && let Err(error) = monitor
-                .repair
-                .check(&node.volume, cluster, role, left_behind)
-                .await
+            && let Err(error) = monitor.repair.check(node, cluster, role, left_behind).await
         {
             tracing::warn!(error = format!("{error:#}"), "failed to check the data");
         }

@@ -29,6 +29,7 @@ use serde_json::{Value, json};
 use tokio::{
     io::{AsyncBufReadExt as _, BufReader},
     process::{ChildStderr, Command},
+    sync::watch,
     time::{Instant, sleep},
 };
 
@@ -119,11 +120,14 @@ pub(super) fn command(config: &NodeConfig, cluster: &Patroni) -> Result<Command>
 }
 
 /// Copies the log of Patroni and PostgreSQL to that of the container, without the line that Patroni
-/// writes every two seconds.
-pub(super) async fn copy_log(log: ChildStderr) {
+/// writes every two seconds. Only this log tells a failed replay from a start that fails for a parameter.
+pub(super) async fn copy_log(log: ChildStderr, replay_failed_at: watch::Sender<Option<Instant>>) {
     let mut lines = BufReader::new(log).split(b'\n');
     while let Ok(Some(line)) = lines.next_segment().await {
         let line = String::from_utf8_lossy(&line);
+        if line.contains(" LOG:  startup process (PID ") {
+            replay_failed_at.send_replace(Some(Instant::now()));
+        }
         if !line.contains(" INFO: no action. I am (") {
             eprintln!("{line}");
         }

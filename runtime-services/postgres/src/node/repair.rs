@@ -7,18 +7,23 @@ use std::{fs, path::Path, time::Duration};
 
 use anyhow::Result;
 use orlop_agent::files;
-use orlop_contract::postgres::{Patroni, Role};
+use orlop_contract::{
+    backup::Space,
+    postgres::{Patroni, Role},
+};
 use tokio::time::Instant;
 
-use super::patroni;
+use super::{Node, patroni};
 use crate::{
     copies,
-    volume::{Control, Volume},
+    volume::Control,
     wal::{Position, Segment},
 };
 
 /// Pause between two checks, each of which may start a program and ask the primary.
 const CHECK_INTERVAL: Duration = Duration::from_secs(3);
+/// Time for which a failed replay counts. The next start must get to the same place within it.
+const FAILURE_COUNTS_FOR: Duration = Duration::from_mins(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Trouble {
@@ -30,6 +35,8 @@ enum Trouble {
     /// It does not start, and has not replayed the log that makes its copy consistent. `pg_rewind` can leave
     /// such data, if the primary reuses a file of that log meanwhile.
     UnfinishedCopy,
+    /// Its copy was complete, but the replay fails at each start, for example because a file is damaged.
+    FailingReplay,
 }
 
 impl Trouble {
@@ -38,7 +45,7 @@ impl Trouble {
         match self {
             Self::Detached | Self::MissingFiles => Duration::from_secs(30),
             // Before its replay, PostgreSQL writes the whole copy to the disk.
-            Self::UnfinishedCopy => Duration::from_mins(3),
+            Self::UnfinishedCopy | Self::FailingReplay => Duration::from_mins(3),
         }
     }
 }
@@ -63,7 +70,7 @@ impl Repair {
     /// `left_behind`: up to where a standby has applied the log, if it gets no changes although a primary answers.
     pub(super) async fn check(
         &mut self,
-        volume: &Volume,
+        node: &Node,
         cluster: &Patroni,
         role: Role,
         left_behind: Option<Position>,
@@ -82,7 +89,7 @@ impl Repair {
         let found = if role == Role::Detached {
             left_behind.map(|position| (Trouble::Detached, position))
         } else {
-            match trouble_of_data(volume).await? {
+            match trouble_of_data(node).await? {
                 Some(trouble) if copies::primary_answers(cluster).await => Some(trouble),
                 _ => None,
             }
@@ -123,20 +130,27 @@ impl Repair {
     }
 }
 
-/// Why a server that accepts no connections may never start. `None` for one with consistent data: it refuses
-/// connections while it replays its log, which can take long.
-async fn trouble_of_data(volume: &Volume) -> Result<Option<(Trouble, Position)>> {
-    let data = volume.data();
+/// Why a server that accepts no connections may never start. `None` for one with consistent data that
+/// does not fail: it refuses connections while it replays its log, which can take long.
+async fn trouble_of_data(node: &Node) -> Result<Option<(Trouble, Position)>> {
+    let (volume, data) = (&node.volume, node.volume.data());
     if !(data.join("global/pg_control").exists() && volume.has_data()) {
         return Ok(Some((Trouble::MissingFiles, Position::default())));
     }
     // At its first start, PostgreSQL moves the content of the label into the control file.
     let is_unfinished = data.join("backup_label").exists()
         || Control::read(&data).await?.field("Backup start location")? != "0/0";
-    if !is_unfinished {
+    let failed_at = *node.replay_failed_at.borrow();
+    let has_failed = failed_at.is_some_and(|time| time.elapsed() < FAILURE_COUNTS_FOR);
+    let trouble = if is_unfinished {
+        Trouble::UnfinishedCopy
+    } else if has_failed && volume.usage()?.space() != Space::Full {
+        // On a full volume the data is intact, and the status asks for more room.
+        Trouble::FailingReplay
+    } else {
         return Ok(None);
-    }
-    Ok(Some((Trouble::UnfinishedCopy, replay_position()?)))
+    };
+    Ok(Some((trouble, replay_position()?)))
 }
 
 /// The start of the file that PostgreSQL replays or waits for. Until it accepts connections, only the title of

@@ -97,6 +97,7 @@ impl Engine for Store {
             backups: catalogs.backups().map(Backup::info).collect(),
             until: reach.until,
             owner: catalogs.owner().map(str::to_owned),
+            last_timeline: catalogs.last_timeline(),
         })
     }
 
@@ -118,10 +119,8 @@ impl Engine for Store {
         let reach = *server.engine.reach.lock().await;
         let probe = server.engine.probe.get().copied();
         let is_followed = probe.is_some() && reach.until >= probe;
-        let last_timeline = server.engine.catalogs.lock().await.last_timeline();
         server.status.send_modify(|status| {
             status.awaits_backup = reach.has_gap || !is_followed;
-            status.last_timeline = last_timeline;
         });
         let Some(primary) = &primary(due.protected).await else {
             return Ok(false);

@@ -110,12 +110,14 @@ async fn a_standby_that_waits_for_a_lost_part_of_the_log_at_its_start_gets_a_new
 {
     const LABEL: &str = "START WAL LOCATION: 0/1000028 (file 000000010000000000000001)\n\
         CHECKPOINT LOCATION: 0/1000028\nBACKUP METHOD: pg_rewind\nBACKUP FROM: standby\n";
-    in_namespace("rewound", async |namespace| {
+    standby_is_copied_again("rewound", "backup_label", LABEL).await
+}
+
+/// Writes a file into the data of a standby, with which it cannot start.
+async fn standby_is_copied_again(name: &str, file: &str, content: &str) -> Result<()> {
+    in_namespace(name, async |namespace| {
         let (database, ledger) = start(namespace, &manifest("database", 1, None)?).await?;
-        damage_standby(&database, |data| {
-            std::fs::write(data.join("backup_label"), LABEL)
-        })
-        .await?;
+        damage_standby(&database, |data| std::fs::write(data.join(file), content)).await?;
 
         let access = database.access("read-uri").await?;
         observe_for(Duration::from_secs(150), "a standby that cannot start").await;
@@ -145,6 +147,13 @@ async fn damage_standby(
     damage(&process::path(&standby, DATA_DIR)?)?;
     process::kill(&standby)?;
     database.namespace.replace_killed(&standby).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes minutes: cargo xtask soak database"]
+async fn a_standby_whose_replay_fails_at_each_start_gets_a_new_copy() -> Result<()> {
+    // PostgreSQL reads this file before its replay, and ends if it is damaged. Only a checkpoint writes it.
+    standby_is_copied_again("damaged", "pg_logical/replorigin_checkpoint", "damaged").await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -105,7 +105,10 @@ pub(super) fn plan(
                 .cause(Reason::Progressing, "the target is searched in the store")
                 .into(),
         ),
-        Ok(status) => (status.clone(), readiness(restore, &status)),
+        Ok(status) => (
+            status.clone(),
+            readiness(restore, &status, !status.discarded),
+        ),
         Err(cause) => (restore.recorded.clone(), cause.into()),
     };
     // The Job may still run, although its Backup was deleted.

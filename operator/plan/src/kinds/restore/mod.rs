@@ -103,7 +103,10 @@ impl Reconcile for Restore {
             (Some(_), _) => Ok(restore.recorded.clone()),
         };
         let (mut status, readiness) = match next {
-            Ok(status) => (status.clone(), readiness(restore, &status)),
+            Ok(status) => {
+                let readiness = readiness(restore, &status, has_old_data(restore, observed));
+                (status, readiness)
+            }
             Err(cause) => (restore.recorded.clone(), cause.into()),
         };
         let origin = searched(restore, observed);
@@ -234,10 +237,18 @@ fn follow(restore: &ValidatedRestore, observed: &Observed) -> Next {
     })
 }
 
-fn readiness(restore: &ValidatedRestore, status: &RestoreStatus) -> Readiness {
+/// Whether the database has data that this Restore has replaced. A new database had none.
+fn has_old_data(restore: &ValidatedRestore, observed: &Observed) -> bool {
+    let database = observed.database(&restore.subject);
+    let status = database.and_then(|database| database.status.as_ref());
+    let mut old_data = status.iter().flat_map(|status| &status.old_data);
+    old_data.any(|data| data.restore == restore.identity.name)
+}
+
+fn readiness(restore: &ValidatedRestore, status: &RestoreStatus, has_old_data: bool) -> Readiness {
     let result = status.result.as_deref().unwrap_or("the data is restored");
     let (reason, detail) = match status.phase {
-        Some(RestorePhase::Succeeded) if restore.is_confirmed || status.discarded => {
+        Some(RestorePhase::Succeeded) if restore.is_confirmed || !has_old_data => {
             return Readiness::available(result);
         }
         Some(RestorePhase::Succeeded) => {

@@ -6,7 +6,9 @@ use orlop_contract::{
     backup::{BackupInfo, StoreStatus},
     mongodb::VolumeTask,
 };
-use orlop_crds::{CommonStatus as _, ConditionType, DatabaseTierStatus, Reason};
+use orlop_crds::{
+    CommonStatus as _, ConditionType, DatabaseTierStatus, Reason, database_tier::RestoreStep,
+};
 use orlop_plan::{
     Action, AgentsReading, Kind, Object,
     mongodb::{Cluster, Part, PrimaryView},
@@ -367,7 +369,11 @@ fn deleted_while_loading() -> Restores {
     model.outcome = None;
     model.add("back", None, &json!({}));
     assert_eq!(model.settle(), "set aside, initiate rs0, load");
+    delete_and_apply_again(&mut model);
+    model
+}
 
+fn delete_and_apply_again(model: &mut Restores) {
     let simulation = &mut model.all.simulation;
     simulation.tier.status = None;
     simulation.observed.pods.clear();
@@ -375,7 +381,25 @@ fn deleted_while_loading() -> Restores {
         .observed
         .children
         .retain(|child| child.kind() == Kind::Secret);
-    model
+}
+
+#[test]
+fn an_undo_succeeds_if_the_database_is_deleted_while_its_nodes_start() {
+    let mut model = Restores::of(Shards::plain());
+    model.add("back", None, &json!({}));
+    model.settle();
+    model.add("undo", None, &json!({"from": {"oldData": "back"}}));
+    let is_starting = (0..60).any(|_| {
+        model.pass();
+        model.status().restore.unwrap().step == RestoreStep::Starting
+    });
+    assert!(is_starting);
+    model.pass();
+    delete_and_apply_again(&mut model);
+    model.settle();
+    let record = model.status().restore.unwrap();
+    assert_eq!((record.step, record.failure), (RestoreStep::Ended, None));
+    model.serves(false);
 }
 
 fn annotations_of_keys(model: &mut Restores) -> &mut BTreeMap<String, String> {

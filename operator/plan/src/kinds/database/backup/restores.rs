@@ -38,11 +38,18 @@ pub(crate) fn old_data_of(restore: &Restore) -> Option<&String> {
 }
 
 /// The Restore for which a new database waits, so that no client sees it empty.
+///
+/// An undo that is already accepted is from before the database was deleted and applied again. Its volumes have data,
+/// and only running nodes can tell on which of them the old data is.
 pub(crate) fn awaited(observed: &Observed) -> Option<&Restore> {
     observed
         .restores
         .iter()
-        .find(|it| phase(it) != Some(RestorePhase::Succeeded))
+        .find(|restore| match phase(restore) {
+            Some(RestorePhase::Succeeded) => false,
+            Some(RestorePhase::Accepted) => old_data_of(restore).is_none(),
+            _ => true,
+        })
 }
 
 /// The accepted Restores, the oldest first.

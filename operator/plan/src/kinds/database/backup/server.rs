@@ -313,8 +313,15 @@ impl Server<'_> {
                     [format!("orlop {verb} restore {} --yes", self.database)],
                     format!(
                         "bring that data back with `orlop {verb} restore {}`, which sets the present data aside, or \
-                         give this {noun} an empty store",
-                        self.database
+                         {}",
+                        self.database,
+                        match self.store.s3 {
+                            Some(_) => format!("give this {noun} another `backup.store.s3.path`"),
+                            None => format!(
+                                "give those backups up: delete the claim '{}' and its pod",
+                                self.name
+                            ),
+                        }
                     ),
                 ),
             ),

@@ -1,8 +1,8 @@
 //! A restore that was interrupted because its DatabaseTier was deleted.
 //!
 //! The status records the step of a restore, and is deleted with the DatabaseTier. The volumes stay, and may have
-//! half of a backup. So the Secret with the keys of the members, which stays too, has a copy of the record while
-//! the data is incomplete. A DatabaseTier that finds such a copy starts no node, takes it into its status, and
+//! half of a backup. So the Secret with the keys of the members, which stays too, has a copy of the record from
+//! the first change of the data until the end. A DatabaseTier that finds such a copy starts no node, takes it into its status, and
 //! goes on from there: it finishes the restore, or brings the earlier data back if the Restore is gone.
 
 use k8s_openapi::api::core::v1::Secret;
@@ -54,10 +54,11 @@ pub(super) fn with_copy(mut secret: Secret, stage: Stage<'_>) -> Secret {
         Stage::Serving | Stage::Held(_) => return secret,
         Stage::Interrupted(Unfinished(copy)) => copy.to_owned(),
         Stage::Restoring(record) => match record.step {
-            RestoreStep::Stopping | RestoreStep::Starting | RestoreStep::Ended => return secret,
-            RestoreStep::Moving | RestoreStep::Replacing | RestoreStep::Returning => {
-                json!(record).to_string()
-            }
+            RestoreStep::Stopping | RestoreStep::Ended => return secret,
+            RestoreStep::Moving
+            | RestoreStep::Replacing
+            | RestoreStep::Returning
+            | RestoreStep::Starting => json!(record).to_string(),
         },
     };
     let annotations = secret.metadata.annotations.get_or_insert_default();

@@ -230,7 +230,7 @@ fn begin(pass: &Pass<'_>, old_data: &[OldData]) -> Option<RestoreRecord> {
     } else if earlier.is_some() && record.brings_back.is_none() {
         (record.step, record.failure) = (
             RestoreStep::Ended,
-            Some("the old data is deleted".to_owned()),
+            Some("the database has no record of that old data, for example because it was deleted and applied again".to_owned()),
         );
     }
     Some(record)

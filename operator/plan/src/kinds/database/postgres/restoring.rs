@@ -8,7 +8,10 @@
 //! 4. `Ended`: the other nodes start, and copy the new data.
 
 use k8s_openapi::api::batch::v1::Job;
-use orlop_contract::postgres::{DISCARD_PATH, Origin, RestoreConfig, Role};
+use orlop_contract::{
+    backup::StoreProblem,
+    postgres::{DISCARD_PATH, Origin, RestoreConfig, Role},
+};
 use orlop_crds::{
     Restore,
     database_tier::{CatchUp, OldData, RestoreRecord, RestoreStep},
@@ -33,7 +36,7 @@ use crate::{
 pub(super) fn advance(view: &View<'_>) -> (Option<RestoreRecord>, Option<CatchUp>) {
     let (pass, last) = (view.pass, &view.pass.postgres.recorded.restore);
     if let Some(running) = view.stage.record() {
-        return (Some(step(pass, running)), None);
+        return (Some(step(view, running)), None);
     }
     let Some((restore, mut record)) = restores::next(last.as_ref(), pass.observed) else {
         return (last.clone(), None);
@@ -49,14 +52,27 @@ pub(super) fn advance(view: &View<'_>) -> (Option<RestoreRecord>, Option<CatchUp
             record.result = Some(restores::HAS_RUN.to_owned());
             (Some(record), None)
         }
-        Some(false) if may_begin => (Some(record), None),
+        Some(false) if may_begin && !is_old_data_searched(view, restore) => (Some(record), None),
         Some(false) | None => (last.clone(), wait),
     }
 }
 
+/// Whether an undo waits until the status names the node with its old data, as after the database was applied again.
+/// It goes on and fails when all nodes run, and none has that data.
+fn is_old_data_searched(view: &View<'_>, restore: &Restore) -> bool {
+    let Some(name) = old_data_of(restore) else {
+        return false;
+    };
+    let lacks_it = |node| {
+        let state = view.reading.and_then(|reading| reading.nodes.get(&node));
+        state.is_some_and(|state| state.role != Role::Down && !state.old_data.contains(name))
+    };
+    view.pass.node_of_undo(restore).is_none() && !view.pass.wanted().all(lacks_it)
+}
+
 /// The next record of a Restore that runs.
-fn step(pass: Pass<'_>, record: &RestoreRecord) -> RestoreRecord {
-    let mut next = record.clone();
+fn step(view: &View<'_>, record: &RestoreRecord) -> RestoreRecord {
+    let (pass, mut next) = (view.pass, record.clone());
     let job = pass.observed.job(&pass.names().restore(&record.uid));
     match (
         record.step,
@@ -74,6 +90,8 @@ fn step(pass: Pass<'_>, record: &RestoreRecord) -> RestoreRecord {
             let failure = restores::DELETED.to_owned();
             (next.step, next.failure) = (RestoreStep::Ended, Some(failure));
         }
+        // The last node serves its clients during this wait.
+        (RestoreStep::Stopping, _) if awaits_own_store(view, record) => (),
         (RestoreStep::Stopping, _) if pass.with_pods().all(|node| node == record.node) => {
             next.step = RestoreStep::Replacing;
         }
@@ -129,7 +147,9 @@ pub(super) fn objects(view: &View<'_>, image: &str) -> Vec<Object> {
         return Vec::new();
     };
     let name = names.restore(&record.uid);
-    let is_due = pass.with_pods().next().is_none() && pass.observed.job(&name).is_none();
+    let is_due = pass.with_pods().next().is_none()
+        && pass.observed.job(&name).is_none()
+        && !awaits_own_store(view, record);
     let restore = find(record, pass.observed).filter(|_| is_due);
     let Some((origin, keys)) = restore.and_then(|restore| origin(view, restore)) else {
         return Vec::new();
@@ -167,12 +187,32 @@ fn origin(view: &View<'_>, restore: &Restore) -> Option<(Origin, String)> {
         return Some((Origin::OldData(name.clone()), pass.names().keys()));
     }
     let mut route = restore.status.as_ref()?.route.clone()?;
-    // The restored data will write to the database's own store, which need not be the one that it comes from.
-    let own = view.reading.and_then(|reading| reading.store.as_ref());
     let last = &mut route.recovery.last_timeline;
-    *last = own.map_or(0, |store| store.last_timeline).max(*last);
+    *last = own_timeline(view).unwrap_or(0).max(*last);
     let origin = Origin::Store(pass.host(&route.server), route.recovery);
     Some((origin, route.secret_name))
+}
+
+/// The highest timeline in the database's own store. `None` while that store cannot be read.
+fn own_timeline(view: &View<'_>) -> Option<u32> {
+    let store = view.reading?.store.as_ref()?;
+    let is_unreadable = store
+        .problem
+        .as_ref()
+        .is_some_and(StoreProblem::is_unreadable);
+    (store.is_read && !is_unreadable).then_some(store.last_timeline)
+}
+
+/// Whether data from another store waits until the database's own store has been read.
+///
+/// The restored data will write its log there. With the number of a timeline that the store already has, the two logs
+/// would collide. The volume does not know that number if it is new, for example after the loss of the old one.
+pub(super) fn awaits_own_store(view: &View<'_>, record: &RestoreRecord) -> bool {
+    let pass = view.pass;
+    let route = || find(record, pass.observed)?.status.as_ref()?.route.as_ref();
+    pass.backups().is_some()
+        && own_timeline(view).is_none()
+        && route().is_some_and(|route| route.server != pass.names().backup())
 }
 
 /// The replaced data on all volumes. A node that does not run still has what was recorded, and a removed one

@@ -17,13 +17,13 @@ use super::{
     nodes::{Layout, Turn},
     pass::Pass,
     patroni::State,
-    shared_parameters,
+    restoring, shared_parameters,
     stage::Stage,
 };
 use crate::{
     Kind, ObjectName, Readiness,
     diagnosis::{self, Cause},
-    kinds::database::backup::restores,
+    kinds::database::backup::{protection::Protection, restores},
     program::job,
     protocols::agents::AgentsReading,
     tier::restarts,
@@ -304,10 +304,18 @@ impl View<'_> {
 
     fn restoring(&self, record: &RestoreRecord) -> RootCause {
         let (pass, observed) = (self.pass, self.pass.observed);
+        let job = observed.job(&pass.names().restore(&record.uid));
         let (step, failure) = match record.step {
+            RestoreStep::Stopping | RestoreStep::Replacing
+                if job.is_none() && restoring::awaits_own_store(self, record) =>
+            {
+                (
+                    "the database's own store is read",
+                    self.unread_store(record),
+                )
+            }
             RestoreStep::Stopping => ("the standbys stop", None),
             RestoreStep::Moving | RestoreStep::Replacing | RestoreStep::Returning => {
-                let job = observed.job(&pass.names().restore(&record.uid));
                 let failure = job.and_then(|job| {
                     let cause = job::blocking_cause(job, observed, self.now)?;
                     Some(cause.at(&pass.tier.component, &job::name(job)))
@@ -321,6 +329,18 @@ impl View<'_> {
         let failure = failure.filter(|cause| !cause.reason.is_transient());
         let detail = format!("the Restore '{}' runs: {step}", record.name);
         failure.unwrap_or_else(|| pass.tier.cause(Reason::Restoring, detail))
+    }
+
+    fn unread_store(&self, record: &RestoreRecord) -> Option<RootCause> {
+        let cause = Protection::new(self.pass.backups()?, self.reading, self.now).cause()?;
+        Some(RootCause {
+            detail: format!(
+                "the Restore '{}' waits for the database's own store: {}",
+                record.name, cause.detail
+            ),
+            fix: format!("{}; or give the database another store", cause.fix),
+            ..cause
+        })
     }
 }
 
