@@ -29,6 +29,7 @@ export function signedInAs(email: string, password: string): Api {
   let token = { text: '', askedAt: 0 };
   // Simultaneous calls share one login, because the hash of a password is expensive.
   let login: Promise<void> | undefined;
+  let isAwaited = false;
   const signIn = async () => {
     const askedAt = Date.now();
     try {
@@ -45,12 +46,15 @@ export function signedInAs(email: string, password: string): Api {
     const age = Date.now() - token.askedAt;
     if (age > TOKEN_MILLIS) {
       login ??= signIn();
+      isAwaited = true;
       await login;
     } else if (age > RENEWAL_MILLIS && !login) {
       login = signIn();
-      login.catch((error) =>
-        log('error', 'a renewal of the token has failed', { cause: String(error.cause) }),
-      );
+      isAwaited = false;
+      login.catch((error) => {
+        // A call that waits for this login fails with it, and is logged itself.
+        if (!isAwaited) log('error', 'a renewal of the token has failed', { cause: String(error.cause) });
+      });
     }
     return call(path, body, {
       authorization: `Bearer ${token.text}`,

@@ -171,6 +171,7 @@ pub(super) async fn migrate(
         may_change()?;
         let result = run(&mut session, schema, step).await;
         if let Err(error @ MigrateError::InUse(_)) = &result {
+            // The wait keeps the lock of the migration. So the other pods do not delay the table with attempts of their own.
             tracing::warn!("{error}");
             wait_for_transactions(&session, schema).await?;
         }
