@@ -133,16 +133,15 @@ async fn pod_to_copy(
 ) -> Result<(PodTemplateSpec, Vec<OwnerReference>), Failure> {
     let revision = release::active_revision(name, cluster).await?;
     let (client, namespace) = (cluster.client(), cluster.namespace());
-    let read = format!("read the revision {}", revision.name);
-    let found = if revision.has_started {
-        let deployments = Api::<Deployment>::namespaced(client, namespace);
-        let deployment = step(&read, deployments.get(&revision.name)).await?;
+    let read = format!("read the revision {revision}");
+    let deployments = Api::<Deployment>::namespaced(client.clone(), namespace);
+    let found = if let Some(deployment) = step(&read, deployments.get_opt(&revision)).await? {
         deployment
             .spec
             .map(|spec| (spec.template, deployment.metadata))
     } else {
         let revisions = Api::<ControllerRevision>::namespaced(client, namespace);
-        let stored = step(&read, revisions.get_opt(&revision.name)).await?;
+        let stored = step(&read, revisions.get_opt(&revision)).await?;
         stored.and_then(|stored| Some((orlop_plan::pod_of_revision(&stored)?, stored.metadata)))
     };
     let (template, metadata) = found.ok_or_else(|| release::not_started(name))?;

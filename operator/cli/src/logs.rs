@@ -180,6 +180,11 @@ impl Pods {
                     .iter()
                     .filter(|volume| volume.backup.is_some());
                 known.extend(protected.map(SharedVolume::backup_component));
+                let retiring = application
+                    .status
+                    .iter()
+                    .flat_map(|status| &status.retiring);
+                known.extend(retiring.map(|component| component.name.clone()));
                 labels::PART_OF
             }
             _ => labels::OWNER_NAME,

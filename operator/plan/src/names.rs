@@ -22,6 +22,11 @@ pub(crate) fn host(service: &str, namespace: &str, cluster_domain: &str) -> Stri
     format!("{service}.{namespace}.svc.{cluster_domain}")
 }
 
+/// Name of the objects of an application's component, such as `shop-web`.
+pub(crate) fn of_component(application: &str, component: &str) -> String {
+    format!("{application}-{component}")
+}
+
 /// Name of the Service for a revision that is not promoted yet.
 pub(crate) fn preview_name(service: &str) -> String {
     format!("{service}-preview")

@@ -6,7 +6,6 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
-use jiff::Timestamp;
 use kube::ResourceExt as _;
 use orlop_crds::{Reason, Remedy, RemedyType, RootCause};
 use orlop_suites::{Operator, database::is_ready, lives::get, readiness, soak_value};
@@ -125,13 +124,12 @@ impl Life {
         let remedy = cause.remedy.as_ref().context("the cause has no remedy")?;
         match (remedy.kind, remedy.commands.first(), &remedy.field) {
             (RemedyType::Command, Some(command), _) => {
-                let began = Timestamp::now();
-                self.run(command).await?;
-                if command.starts_with("orlop volume restore") {
-                    // A program can start on the new claim before the restore has ended. What it writes until then is
-                    // among the replaced files, as the manual says.
-                    self.witness.book().await.ledger.release(began..);
-                }
+                // Programs keep running while their files are restored, so the writes pause as for any other restore.
+                let was_paused = self.witness.book().await.is_paused;
+                self.witness.book().await.is_paused |= command.starts_with("orlop volume restore");
+                let result = self.run(command).await;
+                self.witness.book().await.is_paused = was_paused;
+                result?;
                 Ok(true)
             }
             (RemedyType::Change | RemedyType::Outside, _, Some(field)) => {

@@ -94,7 +94,7 @@ async fn a_service_returns_to_its_files_if_it_gets_a_shared_volume_of_another_zo
         wait_for_reason(namespace, &application, "ReleaseHeld", &facts, WAIT_MAX).await?;
         answers(namespace, "/", "first").await?;
 
-        // A new volume is created in the right zone, even before the service asks for it.
+        // A new volume is created in the right zone, even while the service has no pod.
         let spec = &mut application["spec"];
         spec["volumes"] =
             json!([{"name": "files", "size": "128Mi"}, {"name": "near", "size": "128Mi"}]);

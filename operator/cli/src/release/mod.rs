@@ -36,28 +36,12 @@ pub(crate) async fn run(verb: &Release, connection: &Connection) -> Result<(), F
 }
 
 /// The revision that gets the requests or the jobs of a service or a worker pool, or will be the first to get them.
-pub(crate) struct ActiveRevision {
-    /// Name of its ControllerRevision and of its Deployment.
-    pub(crate) name: String,
-    /// Until it has started it may have no Deployment, for example after its migration has failed.
-    pub(crate) has_started: bool,
-}
-
-pub(crate) async fn active_revision(
-    name: &str,
-    cluster: &Cluster,
-) -> Result<ActiveRevision, Failure> {
+/// Returns the name of its ControllerRevision and of its Deployment.
+pub(crate) async fn active_revision(name: &str, cluster: &Cluster) -> Result<String, Failure> {
     let target = target::find(name, cluster).await?;
-    let release = target.record.release.as_ref();
-    let revision = target
-        .record
-        .active_revision
-        .as_ref()
-        .ok_or_else(|| not_started(name))?;
-    Ok(ActiveRevision {
-        name: format!("{}-{revision}", target.name()),
-        has_started: release.is_none_or(|release| !release.is_first()),
-    })
+    let revision = target.record.active_revision.as_ref();
+    let revision = revision.ok_or_else(|| not_started(name))?;
+    Ok(format!("{}-{revision}", target.name()))
 }
 
 pub(crate) fn not_started(name: &str) -> Failure {

@@ -119,10 +119,16 @@ async fn not_found(name: &str, cluster: &Cluster) -> anyhow::Result<Failure> {
         .filter_map(|component| component.metadata.labels.as_ref()?.get(labels::NAME))
         .map(|component| format!("{application}/{component}"))
         .collect();
-    Ok(Failure::Unfit(format!(
-        "the application '{application}' is released component by component: {}",
-        names.join(", ")
-    )))
+    let names = names.join(", ");
+    Ok(Failure::Unfit(match name.split_once('/') {
+        Some((_, component)) => format!(
+            "the application '{application}' runs no '{component}', but {names}; if it is new, \
+             `orlop why {application}` says what it waits for"
+        ),
+        None => {
+            format!("the application '{application}' is released component by component: {names}")
+        }
+    }))
 }
 
 impl ReleaseTarget {

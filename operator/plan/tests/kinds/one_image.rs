@@ -176,9 +176,10 @@ fn a_removed_program_stays_while_a_possible_successor_waits_for_the_migration() 
 #[test]
 fn removed_host_names_and_backups_of_volumes_stay_while_an_old_revision_may_need_them() {
     let web = |image| json!([{"name": "web", "image": image, "port": 80}]);
+    let search = json!({"name": "search", "image": "search", "port": 80});
     let old = json!({
-        "services": web("1"),
-        "hostNames": [{"name": "api", "component": "web"}],
+        "services": [web("1")[0], search],
+        "hostNames": [{"name": "api", "component": "search"}],
         "volumes": [{"name": "media", "size": "1Gi", "backup": {}}],
     });
     for (new, stays) in [(json!({"services": web("2")}), true), (json!({}), false)] {
@@ -186,6 +187,7 @@ fn removed_host_names_and_backups_of_volumes_stay_while_an_old_revision_may_need
         after_change(&old, &new, observed);
         for (kind, name) in [
             (Kind::Service, "api"),
+            (Kind::AppService, "shop-search"),
             (Kind::Deployment, "shop-media-files-backup"),
         ] {
             assert_eq!(

@@ -47,6 +47,10 @@ fn with_claim(name: &str, uid: &str) -> Observed {
     }
 }
 
+fn selected_node(claim: &Value) -> &Value {
+    &claim["metadata"]["annotations"]["volume.kubernetes.io/selected-node"]
+}
+
 fn restore(phase: Option<&str>) -> Vec<Restore> {
     from_value(json!([{"metadata": {"name": "back"}, "spec": {"volume": "shop.files"}, "status": {"phase": phase}}])).unwrap()
 }
@@ -60,10 +64,7 @@ fn a_lost_claim_returns_only_for_a_restore_or_for_the_annotation_of_this_loss() 
     claim(shop, &with_claim("shop.files", "first"));
     let mut lost = with_claim("shop-files-files-backup", "store");
     lost.restores = restore(Some("Accepted"));
-    assert_eq!(
-        claim(shop, &lost)["metadata"]["annotations"]["volume.kubernetes.io/selected-node"],
-        "node-2"
-    );
+    assert_eq!(selected_node(&claim(shop, &lost)), "node-2");
     for phase in [None, Some("Refused"), Some("Succeeded")] {
         lost.restores = restore(phase);
         assert!(claim(shop, &lost).is_null());
@@ -91,12 +92,14 @@ fn a_lost_claim_returns_only_for_a_restore_or_for_the_annotation_of_this_loss() 
 
 #[test]
 fn a_lost_volume_that_is_removed_and_added_again_is_still_lost() {
-    let present = with_claim("shop.more", "first");
-    for (at_removal, is_lost) in [(&Observed::default(), true), (&present, false)] {
+    let absent = with_claim("shop.files", "other");
+    let mut present = with_claim("shop.more", "first");
+    present.claims.extend(absent.claims.clone());
+    for (at_removal, is_lost) in [(&absent, true), (&present, false)] {
         let shop = &mut application();
         created(Kind::PersistentVolumeClaim, shop, &present);
         let entry = shop.spec.volumes.remove(1);
-        for observed in [at_removal, &Observed::default()] {
+        for observed in [at_removal, &absent] {
             created(Kind::PersistentVolumeClaim, shop, observed);
             assert_ne!(
                 shop.status.clone().unwrap().cause.unwrap().reason,
@@ -104,7 +107,7 @@ fn a_lost_volume_that_is_removed_and_added_again_is_still_lost() {
             );
         }
         shop.spec.volumes.push(entry);
-        let claims = created(Kind::PersistentVolumeClaim, shop, &Observed::default());
+        let claims = created(Kind::PersistentVolumeClaim, shop, &absent);
         assert_eq!(claims["shop.more"].is_null(), is_lost);
     }
 }
@@ -144,9 +147,37 @@ fn a_new_volume_is_created_where_another_claim_of_its_programs_is() {
         shop,
         &with_claim("shop-web-own", "own"),
     );
-    let node = |claim: &str| &claims[claim]["metadata"]["annotations"]["volume.kubernetes.io/selected-node"];
+    let node = |claim: &str| selected_node(&claims[claim]);
     assert_eq!(node("shop.files"), "node-2");
     assert!(claims["shop.more"].is_object() && node("shop.more").is_null());
+}
+
+#[test]
+fn a_new_volume_is_created_where_the_claim_that_it_replaces_is() {
+    let shop = &mut application();
+    let mut web = created(Kind::AppService, shop, &Observed::default())["shop-web"].take();
+    web["metadata"]["uid"] = json!("uid-2");
+    web["spec"]["volumes"] = json!([{"name": "own", "path": "/files", "claim": {"size": "1Gi"}}]);
+    let mut observed = with_claim("shop-web-own", "own");
+    observed.children = vec![Object::from_value(Kind::AppService, web).unwrap()];
+    let claims = created(Kind::PersistentVolumeClaim, shop, &observed);
+    assert_eq!(selected_node(&claims["shop.files"]), "node-2");
+}
+
+#[test]
+fn a_renamed_volume_is_created_beside_its_old_store_also_if_the_first_pass_does_not_write() {
+    let shop = &mut application();
+    let mut observed = with_claim("shop.more", "first");
+    observed.claims[0].metadata.annotations = None;
+    observed
+        .claims
+        .extend(with_claim("shop-more-files-backup", "store").claims);
+    created(Kind::PersistentVolumeClaim, shop, &observed);
+    shop.spec.volumes[1].name = "media".to_owned();
+    for _ in 0..2 {
+        let claims = created(Kind::PersistentVolumeClaim, shop, &observed);
+        assert_eq!(selected_node(&claims["shop.media"]), "node-2");
+    }
 }
 
 #[test]

@@ -16,7 +16,10 @@ pub(crate) use self::{
     routes::{Routed, Routes, Served, Waiting},
     validate::validate,
 };
-use crate::{Owner, names::EDGE};
+use crate::{
+    Owner,
+    names::{self, EDGE},
+};
 
 /// The identity of an application, and the settings that its edge needs.
 #[derive(Clone, Debug)]
@@ -33,7 +36,7 @@ pub(crate) struct Application {
 impl Application {
     /// Name of a component's objects.
     pub(crate) fn object_name(&self, component: &str) -> String {
-        format!("{}-{component}", self.name)
+        names::of_component(&self.name, component)
     }
 
     /// Name of the edge's Deployment and Service.

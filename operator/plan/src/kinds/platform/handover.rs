@@ -13,7 +13,10 @@
 pub(super) mod hosts;
 pub(super) mod routes;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    cell::LazyCell,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use orlop_crds::{
     Api, AppPlatformStatus, CommonStatus as _, Reason,
@@ -86,12 +89,16 @@ impl Handover<'_> {
         for _ in 0..undeclared.len() {
             for old in &undeclared {
                 let name = old.name();
+                // No spec shows which programs use a host name.
+                let has_host_name =
+                    !is_single_instance(old) && hosts::has_removed_name(self, &name);
                 let declared = self.declared.iter().filter(|new| {
                     let may_replace =
                         || unmigrated.contains(&new.name()) || hosts::moves_between(self, old, new);
                     let is_needed = self.has_used(&new.name(), &name)
                         || is_successor(new, old)
-                        || can_meet_successor(old) && may_replace();
+                        || has_host_name && is_program(new)
+                        || is_program(old) && !is_single_instance(old) && may_replace();
                     is_needed && !self.has_taken_over(new)
                 });
                 let others = retiring.keys().filter(|user| self.has_used(user, &name));
@@ -123,18 +130,20 @@ impl Handover<'_> {
         &self,
         removed: impl IntoIterator<Item = ObjectName>,
     ) -> Retiring {
-        let with_users = removed.into_iter().filter_map(|name| {
-            self.live(&name)?;
-            let programs = self.declared.iter().filter(|component| {
-                matches!(component, Object::AppService(_) | Object::WorkerPool(_))
-            });
-            let users = programs.filter(|program| !self.has_taken_over(program));
-            let users: BTreeSet<_> = users
+        // Most passes have no such object.
+        let users = LazyCell::new(|| {
+            self.declared
+                .iter()
+                .filter(|component| is_program(component))
+                .filter(|program| !self.has_taken_over(program))
                 .map(|program| self.component(&program.name()))
-                .collect();
-            (!users.is_empty()).then_some((name, users))
+                .collect::<BTreeSet<_>>()
         });
-        with_users.collect()
+        removed
+            .into_iter()
+            .filter(|name| self.live(name).is_some() && !users.is_empty())
+            .map(|name| (name, (*users).clone()))
+            .collect()
     }
 
     /// Whether the status has all users but the edge, whose configurations show what it uses.
@@ -276,12 +285,13 @@ fn has_exclusive_volume(component: &Object) -> bool {
     volume().is_some()
 }
 
-/// Whether it is a program that may run beside the one that replaces it.
-fn can_meet_successor(component: &Object) -> bool {
-    match component {
-        Object::AppService(service) => !service.spec.container.single_instance,
-        other => other.kind() == Kind::WorkerPool,
-    }
+fn is_program(component: &Object) -> bool {
+    matches!(component.kind(), Kind::AppService | Kind::WorkerPool)
+}
+
+/// Such a service must not run beside the one that replaces it.
+fn is_single_instance(component: &Object) -> bool {
+    matches!(component, Object::AppService(service) if service.spec.container.single_instance)
 }
 
 /// Whether both are pools that take the jobs of the same queue.

@@ -191,11 +191,13 @@ impl<'a> Volumes<'a> {
             remarks += &volume.remark(&status, now);
             report.status.volumes.push(status);
         }
-        let lost = self
+        let is_new = |claim: &Object| self.observed.claim(&claim.name().name).is_none();
+        let has_new_claim = self.claims.iter().any(is_new);
+        let remembered = self
             .removed
             .iter()
-            .filter_map(|volume| volume.status(self.observed));
-        report.status.volumes.extend(lost);
+            .filter_map(|volume| volume.status(has_new_claim, self.observed));
+        report.status.volumes.extend(remembered);
         let worst = conditions
             .into_iter()
             .min_by_key(|condition| (condition.status, condition.reason));

@@ -44,7 +44,8 @@ pub(crate) fn explain_zones(cause: RootCause, volume: &str, observed: &Observed)
     }
     cause.with_fix(Fix::outside(format!(
         "one node must reach both the files and their store: if the claim '{volume}' has no files that you need, delete it \
-         and its pods while a Restore names the store in `from.volume`"
+         and its pods while a Restore names the store in `from.volume`; if the store has no backups that you need, delete \
+         its claim and its pod"
     )))
 }
 
@@ -66,18 +67,19 @@ impl ValidatedVolume {
             }
             _ => (),
         }
-        // Otherwise the first pod with a new volume would choose its zone, without regard to the other pods.
+        // A new volume is created on the node of a claim that is mounted with it. Left to the scheduler, its first pod
+        // would choose the zone, without regard to the other pods.
         let node = |claim: &PersistentVolumeClaim| {
             annotation(&claim.metadata, SELECTED_NODE).map(str::to_owned)
         };
-        let of_neighbour = || {
-            self.neighbours(observed)
+        let of_other_claim = || {
+            self.mounted_with(observed)
                 .iter()
-                .find_map(|neighbour| node(observed.claim(neighbour)?))
+                .find_map(|other| node(observed.claim(other)?))
         };
         let mut claim = volumes::claim(&self.declared.claim, metadata);
         claim.metadata.annotations = live
-            .map_or_else(of_neighbour, node)
+            .map_or_else(of_other_claim, node)
             .map(|node| [(SELECTED_NODE.to_owned(), node)].into());
         Ok(claim)
     }
@@ -128,8 +130,12 @@ impl ValidatedVolume {
         refused("size", format!("must be at least {least}"))
     }
 
-    /// The claims that a pod may mount together with the files: the stores of the agents, and those of the programs.
-    pub(super) fn neighbours(&self, observed: &Observed) -> Vec<String> {
+    /// The claims that a pod may mount together with the files, the most important first:
+    ///
+    /// 1. those that its programs declare, which could not start in another zone;
+    /// 2. the store from which it is restored, its own store, and that of its earlier name;
+    /// 3. those that its programs have until now, from which a user may copy the files.
+    pub(super) fn mounted_with(&self, observed: &Observed) -> Vec<String> {
         let own = self
             .backup
             .iter()
@@ -138,11 +144,19 @@ impl ValidatedVolume {
         let others = self
             .open_restores(observed)
             .filter_map(|restore| restore.spec.from.as_ref()?.volume.as_ref());
-        own.chain(others)
+        let stores = others
+            .chain(own)
             .chain(&self.removed)
-            .map(|volume| Agent::Volume.server(volume))
-            .chain(self.beside.iter().cloned())
-            .collect()
+            .map(|volume| Agent::Volume.server(volume));
+        let mut claims: Vec<_> = self.beside.iter().cloned().chain(stores).collect();
+        for live in &observed.children {
+            let program = live.name().name;
+            if self.programs.contains(&program) {
+                let present = volumes::claim_names(live.declared_volumes(), &program);
+                claims.extend(present.map(|claim| claim.name));
+            }
+        }
+        claims
     }
 
     fn open_restores<'a>(&self, observed: &'a Observed) -> impl Iterator<Item = &'a Restore> {

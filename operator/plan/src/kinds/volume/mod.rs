@@ -26,6 +26,7 @@ use crate::{
         backup::{self, ValidatedBackups},
     },
     kube::metadata::annotation,
+    names,
     program::{users, volumes::shared},
     tier::Tier,
 };
@@ -51,6 +52,8 @@ pub(crate) struct ValidatedVolume {
     removed: Vec<String>,
     /// Other claims that its programs mount.
     beside: Vec<String>,
+    /// Names of the objects of its programs.
+    programs: Vec<String>,
     pub(crate) recorded: VolumeStatus,
     /// `DataProtected` of the application.
     condition: Option<Condition>,
@@ -129,13 +132,17 @@ impl ValidatedVolume {
             invalid
         });
         let beside = programs.iter().flat_map(|(name, _, pod)| {
-            let program = format!("{}-{name}", owner.name);
+            let program = names::of_component(&owner.name, name);
             let volumes = pod.volumes.iter();
             volumes.filter_map(move |volume| volume.claim_name(&program))
         });
         Ok(Self {
             removed: removed.iter().map(|volume| volume.claim.clone()).collect(),
             beside: beside.collect(),
+            programs: programs
+                .iter()
+                .map(|(name, ..)| names::of_component(&owner.name, name))
+                .collect(),
             name: declared.claim_name(&owner.name),
             declared: declared.clone(),
             owner,
@@ -235,7 +242,7 @@ impl ValidatedVolume {
             .iter()
             .flat_map(|declared| backup::server::secrets(&declared.store).chain([self.server()]));
         let claims = self
-            .neighbours(observed)
+            .mounted_with(observed)
             .into_iter()
             .chain([self.name.clone()]);
         let mut names = ObjectName::secrets(secrets);

@@ -3,6 +3,9 @@
 //! The status forgets such a volume if its claim exists, because that claim stays and is found again. It remembers a
 //! lost one. Otherwise an entry that is removed and added again, for example by a reverted commit, would get an empty
 //! claim without a word.
+//!
+//! A renamed volume is created beside the store of its old name, so that it can be restored from there. So the status
+//! also remembers a removed volume until the new claims exist.
 
 use orlop_crds::{AppPlatform, app_platform::VolumeStatus};
 
@@ -33,11 +36,11 @@ impl RemovedVolume {
             .collect()
     }
 
-    /// `None` unless its files are lost.
-    pub(crate) fn status(&self, observed: &Observed) -> Option<VolumeStatus> {
+    /// `None` unless its files are lost, or it `may_be_renamed` to a volume that has no claim yet.
+    pub(crate) fn status(&self, may_be_renamed: bool, observed: &Observed) -> Option<VolumeStatus> {
         let claim = observed.claim(&self.claim);
         let is_gone = claim.is_none_or(|claim| claim.metadata.deletion_timestamp.is_some());
-        (is_gone && self.uid.is_some()).then(|| VolumeStatus {
+        ((is_gone || may_be_renamed) && self.uid.is_some()).then(|| VolumeStatus {
             name: self.name.clone(),
             uid: self.uid.clone(),
             ..VolumeStatus::default()

@@ -35,6 +35,7 @@ use crate::{
         configuration,
         revision::{self, Revision},
     },
+    release::pods_of,
 };
 
 /// A service or a worker pool that may mount claims.
@@ -87,11 +88,8 @@ impl Mounter<'_> {
     /// created says nothing about storage that every zone reaches.
     pub(crate) fn claim_out_of_reach(&self, observed: &Observed) -> Option<String> {
         let release = self.record.release.as_ref()?;
-        let mut pods = observed.pods.iter();
-        pods.find(|pod| {
-            label(&pod.metadata, labels::REVISION) == Some(&release.to)
-                && diagnosis::has_volume_elsewhere(pod)
-        })?;
+        pods_of(observed, &Revision::parse(&release.to)?)
+            .find(|pod| diagnosis::has_volume_elsewhere(pod))?;
         let claims = |revision| {
             let volumes = stored_pod(self.name, revision, observed)?["volumes"].as_array();
             Some(volumes.into_iter().flatten().filter_map(stored_claim))

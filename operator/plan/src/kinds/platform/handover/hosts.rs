@@ -28,6 +28,13 @@ pub(super) fn moves_between(handover: &Handover<'_>, old: &Object, new: &Object)
     })
 }
 
+/// Whether a host name that has left the spec still leads to this component.
+pub(super) fn has_removed_name(handover: &Handover<'_>, component: &ObjectName) -> bool {
+    let removed = host_names::removed(&handover.platform.spec, handover.observed);
+    let mut aliases = removed.iter().filter_map(|alias| handover.live(alias));
+    aliases.any(|alias| host_names::target_of(alias) == Some(&component.name))
+}
+
 fn declared_target(handover: &Handover<'_>, host: &HostName) -> ObjectName {
     let name = handover.platform.application.object_name(host.component());
     ObjectName::new(Kind::AppService, &name)

@@ -5,7 +5,7 @@ use orlop_crds::app_platform::{JobComponent, JobRun};
 use serde_json::Value;
 
 use crate::{
-    Invalid,
+    Invalid, names,
     program::{self, revision::Revision, volumes},
 };
 
@@ -43,7 +43,7 @@ pub(super) fn validate(
             && text.len() <= JobRun::REQUEST_CHARS_MAX
     });
     Ok(ValidatedJob {
-        name: format!("{application}-{}", declared.name),
+        name: names::of_component(application, &declared.name),
         request: request.cloned(),
         revision,
         declared: declared.clone(),
