@@ -6,12 +6,15 @@
 
 use std::fmt;
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use k8s_openapi::{api::core::v1::Pod, apimachinery::pkg::apis::meta::v1::ObjectMeta};
 use orlop_crds::AppServiceSpec;
 use serde_json::Value;
 
 use super::volumes;
-use crate::kube::stable::fingerprint;
+use crate::{
+    Observed,
+    kube::{labels, metadata::label, stable::fingerprint},
+};
 
 /// The fields of the spec of a service or a worker pool that its revision covers. `release.migrate`
 /// becomes `migrate`.
@@ -83,6 +86,14 @@ impl fmt::Display for Revision {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
+}
+
+pub(crate) fn pods_of<'a>(
+    observed: &'a Observed,
+    revision: &'a Revision,
+) -> impl Iterator<Item = &'a Pod> {
+    let has_label = |pod: &&Pod| label(&pod.metadata, labels::REVISION) == Some(revision.as_str());
+    observed.pods.iter().filter(has_label)
 }
 
 /// Revision in the name of an object. Unlike a label, a name cannot be edited.

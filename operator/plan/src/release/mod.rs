@@ -21,7 +21,7 @@ use orlop_crds::{
 };
 
 pub(crate) use machine::{Migration, MigrationRequest, Migrations, PodReplacement};
-pub(crate) use observation::{pod_replacement_mark, pods_of, ready_replicas, revision_states};
+pub(crate) use observation::{pod_replacement_mark, ready_replicas, revision_states};
 pub(crate) use state::{active, taken_back, under_way, without_messages};
 
 use self::{machine::StateMachine, state::ReleaseState};

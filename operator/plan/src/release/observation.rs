@@ -10,7 +10,7 @@ use super::RevisionState;
 use crate::{
     Observed,
     kube::{labels, pod_status, pods},
-    program::revision::{Revision, revision_of},
+    program::revision::{Revision, pods_of, revision_of},
 };
 
 /// Revisions that run, and those that can be started because their template is stored. A Deployment
@@ -98,18 +98,6 @@ fn startup(pod: &Pod) -> Option<SignedDuration> {
     let created = pod.metadata.creation_timestamp.as_ref()?.0;
     let ready = pod_status::readiness_changed_at(pod).filter(|_| pod_status::is_ready(pod))?;
     Some(ready.duration_since(created))
-}
-
-pub(crate) fn pods_of<'a>(
-    observed: &'a Observed,
-    revision: &'a Revision,
-) -> impl Iterator<Item = &'a Pod> {
-    let has_label = |pod: &&Pod| {
-        let labels = pod.metadata.labels.as_ref();
-        let label = labels.and_then(|labels| labels.get(labels::REVISION));
-        label.map(String::as_str) == Some(revision.as_str())
-    };
-    observed.pods.iter().filter(has_label)
 }
 
 /// Whether pods are stopping or are about to stop, so that they will soon free quota.

@@ -6,9 +6,9 @@ use super::{build, checks, migration, pod, validate::ValidatedService, verificat
 use crate::{
     Observed,
     diagnosis::{self, Cause},
-    program::revision_template::Template,
+    program::{revision::pods_of, revision_template::Template},
     quota::QuotaHeadroom,
-    release::{self, Observation, pods_of},
+    release::{self, Observation},
 };
 
 pub(super) fn observe(

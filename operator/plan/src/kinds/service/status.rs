@@ -19,8 +19,11 @@ use crate::{
     ConditionUpdate, Kind, Notice, NoticeLevel, ObjectName, Observed, Readiness, Reconcile as _,
     diagnosis::{self, Cause},
     kube::labels,
-    program::{job, revision::Revision},
-    release::{Decision, Start, Traffic, messages, pods_of, ready_replicas},
+    program::{
+        job,
+        revision::{Revision, pods_of},
+    },
+    release::{Decision, Start, Traffic, messages, ready_replicas},
 };
 
 /// State of a service in one pass.

@@ -14,7 +14,7 @@ use super::{build, checks, validate::ValidatedService, without_port};
 use crate::{
     Observed,
     kube::{labels, pod_status},
-    program::revision::Revision,
+    program::revision::{Revision, pods_of},
     protocols::checks::{Address, CheckRequest, CheckTarget},
     release::{self, Verification},
 };
@@ -64,7 +64,7 @@ fn pod_address(
     let deployment = observed.deployment(&build::revision_name(&service.name, revision))?;
     let template = deployment.spec.as_ref()?.template.spec.as_ref()?;
     let port = template.containers.first()?.ports.as_ref()?.first()?;
-    let ready = release::pods_of(observed, revision).filter(|pod| pod_status::is_ready(pod));
+    let ready = pods_of(observed, revision).filter(|pod| pod_status::is_ready(pod));
     let pod = ready.min_by_key(|pod| &pod.metadata.name)?;
     Some(Address {
         ip: pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok()?,
@@ -107,7 +107,7 @@ pub(super) fn outcome(
 /// Whether the Service has endpoints, and all of them are pods of the revision. kube-proxy forwards
 /// requests to these endpoints.
 fn leads_only_to(service: &ValidatedService, observed: &Observed, revision: &Revision) -> bool {
-    let pods: BTreeSet<&str> = release::pods_of(observed, revision)
+    let pods: BTreeSet<&str> = pods_of(observed, revision)
         .filter_map(|pod| pod.metadata.name.as_deref())
         .collect();
     let mut endpoints = observed

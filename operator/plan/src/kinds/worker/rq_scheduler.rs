@@ -15,8 +15,9 @@ use super::source::Polled;
 use crate::{
     Observed,
     kube::pod_status::has_ended,
+    program::revision::pods_of,
     protocols::job_queues::JobQueuesReading,
-    release::{self, Decision, pods_of},
+    release::{self, Decision},
 };
 
 /// A worker announces itself shortly before it takes the lock. This also covers a difference between the clocks of

@@ -19,8 +19,8 @@ use crate::{
     diagnosis::{self, Cause},
     engine::present_reason,
     kube::labels,
-    program::revision::Revision,
-    release::{ReleasePolicy, Traffic, messages, pods_of},
+    program::revision::{Revision, pods_of},
+    release::{ReleasePolicy, Traffic, messages},
 };
 
 /// State of a worker pool in one pass.

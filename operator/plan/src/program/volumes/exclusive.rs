@@ -35,7 +35,6 @@ use crate::{
         configuration,
         revision::{self, Revision},
     },
-    release::pods_of,
 };
 
 /// A service or a worker pool that may mount claims.
@@ -88,7 +87,7 @@ impl Mounter<'_> {
     /// created says nothing about storage that every zone reaches.
     pub(crate) fn claim_out_of_reach(&self, observed: &Observed) -> Option<String> {
         let release = self.record.release.as_ref()?;
-        pods_of(observed, &Revision::parse(&release.to)?)
+        revision::pods_of(observed, &Revision::parse(&release.to)?)
             .find(|pod| diagnosis::has_volume_elsewhere(pod))?;
         let claims = |revision| {
             let volumes = stored_pod(self.name, revision, observed)?["volumes"].as_array();

@@ -147,8 +147,26 @@ impl<'a> Backups<'a> {
         own.or(self.storage.1)
     }
 
-    /// Gives the fix for a claim that waits with another class than the spec has by now.
+    /// Gives the fix for a store in another zone than its files, and for a claim that waits with another class than the
+    /// spec has by now.
     fn explain(self, cause: RootCause) -> RootCause {
+        let is_bound = |name: &str| {
+            self.observed
+                .claim(name)
+                .is_some_and(|claim| !is_waiting(claim))
+        };
+        // The server of a shared volume mounts the files too, and its store may be left from an earlier volume.
+        if let Some(store) = self.claim_name().filter(|store| is_bound(&store.name))
+            && cause.reason == Reason::VolumePending
+            && self.agent == Agent::Volume
+            && is_bound(self.name)
+        {
+            return cause.with_fix(Fix::outside(format!(
+                "one node must reach both the files and their store: use a bucket, or give the backups in the claim \
+                 '{}' up by deleting it and its pod",
+                store.name
+            )));
+        }
         let stale = self.claim_name().and_then(|ObjectName { name, .. }| {
             let claim = self
                 .observed

@@ -10,7 +10,7 @@ use crate::{
     ConditionUpdate, Kind, ObjectName,
     diagnosis::{self, Cause},
     kinds::service::{build, scale},
-    release::pods_of,
+    program::revision::pods_of,
 };
 
 impl View<'_> {
