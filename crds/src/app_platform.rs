@@ -20,7 +20,7 @@ use crate::{
 
 pub use job::{ConcurrencyPolicy, JobComponent, JobRun, RunPhase};
 pub use secret::{GeneratedSecret, SecretEncoding, SecretRecord};
-pub use volume::{SharedVolume, VolumeBackups, VolumeStatus};
+pub use volume::{SharedVolume, VolumeBackups, VolumeRemoval, VolumeServer, VolumeStatus};
 
 /// Desired components of the application.
 #[derive(CustomResource, Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]

@@ -237,6 +237,9 @@ crate::status! {
     pub struct AppServiceStatus {
         #[serde(flatten)]
         pub record: ReleaseRecord,
+        /// Claims of the shared volumes that any of its revisions still mounts.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub shared_claims: Vec<String>,
         /// Generation of the spec, once `release.migrate` of its revision has succeeded. Absent until then.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub migrated_generation: Option<i64>,

@@ -130,6 +130,14 @@ pub enum CacheMode {
 impl CacheMode {
     /// Why the mode of a cache cannot change, with the steps that lead to the other mode.
     pub const CHANGE_REFUSED: &str = "`valkey.mode` and `external` of an existing cache cannot be changed, because its keys would not move; add a cache with another name, copy the keys that you need as docs/guides/caches.md shows, change `uses` to the new cache, and then remove this one";
+
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Sharded => "Sharded",
+            Self::Replicated => "Replicated",
+        }
+    }
 }
 
 /// Whether one zone may contain half of the primaries or more.

@@ -240,6 +240,9 @@ crate::status! {
     pub struct WorkerPoolStatus {
         #[serde(flatten)]
         pub record: ReleaseRecord,
+        /// Claims of the shared volumes that any of its revisions still mounts.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub shared_claims: Vec<String>,
         /// Last decision about the number of workers, with its inputs.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub scaling: Option<ScalingDecision>,

@@ -11021,7 +11021,9 @@ spec:
                       format: date-time
                       type: string
                     name:
-                      description: Name in `volumes`. A lost volume stays in this list after it is removed there.
+                      description: |-
+                        Name in `volumes`. A volume that is removed there stays in this list if it is lost, or had `backup` and still
+                        has its claim.
                       type: string
                     oldData:
                       description: >-
@@ -11150,6 +11152,50 @@ spec:
                       - fix
                       - object
                       - reason
+                      type: object
+                    removal:
+                      description: Present if the volume has left the spec and had `backup`.
+                      properties:
+                        neededBy:
+                          description: >-
+                            Objects with a revision or a run that still mounts the volume, for example
+                            after `orlop release undo`.
+                          items:
+                            type: string
+                          type: array
+                        request:
+                          description: >-
+                            Identifier of a backup that is not complete yet. One is made at the removal,
+                            and one when `neededBy` ends.
+                          type: string
+                      type: object
+                    server:
+                      description: >-
+                        Settings of its backup server, for the time after the volume has left the spec.
+                        Absent without `backup`.
+                      properties:
+                        nodeSelector:
+                          additionalProperties:
+                            description: Label value.
+                            maxLength: 63
+                            pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                            type: string
+                          description: Node selector of its programs.
+                          type: object
+                        tolerations:
+                          description: Tolerations of its programs.
+                          items:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          type: array
+                        volume:
+                          description: >-
+                            The last entry in `volumes`, with the user that its programs have chosen, and
+                            without a drill.
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                      required:
+                      - volume
                       type: object
                     uid:
                       description: >-

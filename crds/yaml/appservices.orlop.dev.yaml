@@ -3826,6 +3826,11 @@ spec:
               selector:
                 description: Label selector of the active revision's pods, for autoscalers.
                 type: string
+              sharedClaims:
+                description: Claims of the shared volumes that any of its revisions still mounts.
+                items:
+                  type: string
+                type: array
               shortage:
                 description: >-
                   ResourceQuota that is too small for the next pods. They start when it is large

@@ -1,13 +1,15 @@
 //! Volumes that belong to an application.
 
+use std::collections::BTreeMap;
+
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
 use crate::{
     RootCause,
     database_tier::{Backups, BackupsStatus},
-    pod::Claim,
+    pod::{Claim, NodeLabelValue, Toleration},
     rules,
 };
 
@@ -62,7 +64,8 @@ pub struct VolumeBackups {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct VolumeStatus {
-    /// Name in `volumes`. A lost volume stays in this list after it is removed there.
+    /// Name in `volumes`. A volume that is removed there stays in this list if it is lost, or had `backup` and still
+    /// has its claim.
     pub name: String,
     /// UID of the claim, once it has had a volume. If that claim is missing, it counts as lost.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -86,4 +89,64 @@ pub struct VolumeStatus {
     /// Restores whose replaced files are on the volume. Only a volume with `backup` reports them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub old_data: Vec<String>,
+    /// Settings of its backup server, for the time after the volume has left the spec. Absent without `backup`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub server: Option<Box<VolumeServer>>,
+    /// Present if the volume has left the spec and had `backup`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub removal: Option<VolumeRemoval>,
+}
+
+impl VolumeStatus {
+    /// Whether `removal` has a request, and nothing is known that prevents the backup.
+    #[must_use]
+    pub fn awaits_backup_after_removal(&self) -> bool {
+        let (removal, cause) = (self.removal.as_ref(), self.protection_cause.as_ref());
+        removal.is_some_and(|removal| removal.request.is_some())
+            && cause.is_none_or(|cause| cause.reason.is_transient())
+    }
+}
+
+/// Settings of the backup server of a shared volume.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct VolumeServer {
+    /// The last entry in `volumes`, with the user that its programs have chosen, and without a drill.
+    #[schemars(schema_with = "unchecked_object")]
+    pub volume: SharedVolume,
+    /// Tolerations of its programs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(schema_with = "unchecked_objects")]
+    pub tolerations: Vec<Toleration>,
+    /// Node selector of its programs.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub node_selector: BTreeMap<String, NodeLabelValue>,
+}
+
+/// A copy from the spec, which the API server has checked there.
+fn unchecked_object(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({"type": "object", "x-kubernetes-preserve-unknown-fields": true})
+}
+
+fn unchecked_objects(generator: &mut SchemaGenerator) -> Schema {
+    json_schema!({"type": "array", "items": unchecked_object(generator)})
+}
+
+/// Backups of a volume that has left the spec. Its server runs while one of these fields is set.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct VolumeRemoval {
+    /// Objects with a revision or a run that still mounts the volume, for example after `orlop release undo`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub needed_by: Vec<String>,
+    /// Identifier of a backup that is not complete yet. One is made at the removal, and one when `neededBy` ends.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub request: Option<String>,
+}
+
+impl VolumeRemoval {
+    #[must_use]
+    pub const fn has_server(&self) -> bool {
+        !self.needed_by.is_empty() || self.request.is_some()
+    }
 }

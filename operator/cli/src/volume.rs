@@ -2,7 +2,7 @@
 
 use orlop_crds::{
     AppPlatform,
-    app_platform::{SharedVolume, VolumeStatus},
+    app_platform::{SharedVolume, VolumeRemoval, VolumeStatus},
 };
 
 use crate::{
@@ -80,7 +80,12 @@ impl Volume {
                     .iter()
                     .find(|status| status.name == name)
             };
-            found.extend(application.spec.volumes.iter().map(|declared| Self {
+            let declared = &application.spec.volumes;
+            let removed = application.status.volumes.iter().filter_map(|status| {
+                let is_removed = declared.iter().all(|volume| volume.name != status.name);
+                Some(&status.server.as_ref().filter(|_| is_removed)?.volume)
+            });
+            found.extend(declared.iter().chain(removed).map(|declared| Self {
                 claim: declared.claim_name(application.name()),
                 application: application.name().to_owned(),
                 declared: declared.clone(),
@@ -88,12 +93,17 @@ impl Volume {
                 status: status(declared.name.as_str()).cloned().unwrap_or_default(),
             }));
         }
-        if let Some(name) = name {
-            found.retain(|volume| {
-                [&volume.claim, &volume.application, &volume.declared.name]
-                    .contains(&&name.replace('/', "."))
-            });
-        }
+        let wanted = name.map(|name| name.replace('/', "."));
+        found.retain(|volume| match &wanted {
+            Some(name) if [&volume.claim, &volume.declared.name].contains(&name) => true,
+            Some(name) if *name != volume.application => false,
+            // A removed volume whose backups have ended is found only by its own name.
+            _ => volume
+                .status
+                .removal
+                .as_ref()
+                .is_none_or(VolumeRemoval::has_server),
+        });
         let name = name.map(|name| format!(" '{name}'")).unwrap_or_default();
         anyhow::ensure!(
             !found.is_empty(),
@@ -113,6 +123,7 @@ impl Volume {
             protection_cause,
             old_data,
             lost_at,
+            removal,
             ..
         } = &self.status;
         let mut facts = vec![(
@@ -120,6 +131,14 @@ impl Volume {
             format!("{}, {}", self.claim, self.declared.claim.size),
         )];
         facts.extend(lost_at.iter().map(|time| ("lost at", time.0.to_string())));
+        facts.extend(removal.iter().map(|removal| {
+            let state = match (removal.needed_by.as_slice(), &removal.request) {
+                ([], None) => "its backups have ended".to_owned(),
+                ([], Some(_)) => "it is getting its last backup".to_owned(),
+                (users, _) => format!("it is still mounted by {}", users.join(", ")),
+            };
+            ("removed", state)
+        }));
         if let Some(backup) = backup {
             facts.push(("first backup", backup.reachable_from.0.to_string()));
             facts.push((
@@ -131,6 +150,7 @@ impl Volume {
             (None, ..) => "False: the volume has no `backup`".to_owned(),
             (_, Some(cause), _) => format!("False, {}: {cause}", cause.reason.as_str()),
             (_, None, Some(_)) => "True".to_owned(),
+            (_, None, None) if removal.is_some() => "False: it has no backup".to_owned(),
             (_, None, None) => "the operator has not reported yet".to_owned(),
         };
         facts.push(("protected", protected));

@@ -57,7 +57,7 @@ pub trait Engine: Sized + Send + Sync + 'static {
 }
 
 /// What a store has.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Content {
     /// Oldest first.
     pub backups: Vec<BackupInfo>,

@@ -57,7 +57,7 @@ impl Engine for Backups {
                 .collect(),
             until: newest.as_ref().map(|newest| newest.info().ended_at),
             owner: newest.and_then(|newest| newest.tag(OWNER).map(str::to_owned)),
-            last_timeline: 0,
+            ..Content::default()
         })
     }
 

@@ -69,6 +69,45 @@ async fn private_files_return_after_a_mistake_and_after_the_loss_of_their_claim(
 }
 
 #[tokio::test]
+async fn the_old_name_of_a_volume_has_backups_whenever_a_revision_writes_to_it() -> Result<()> {
+    in_namespace("volume-renamed", async |namespace| {
+        let mut application = fixture("uploads")?;
+        application["spec"]["release"] = json!({"drain": "1s", "keepOld": "0s"});
+        namespace.start(&application).await?;
+        shows(namespace, |status| status.contains("last backup")).await?;
+        answers(namespace, "/add/first", "first").await?;
+
+        let spec = &mut application["spec"];
+        spec["volumes"] = json!([{"name": "media", "size": "128Mi"}]);
+        spec["services"][0]["volumes"][0]["shared"]["name"] = json!("media");
+        namespace.start(&application).await?;
+        volume(namespace, "restore media --from app.files --yes").await?;
+        answers(namespace, "/", "first").await?;
+        let without_old_name = |status: &str| !status.contains("app.files");
+        shows(namespace, without_old_name).await?;
+
+        orlop(namespace, "release undo web").await?;
+        shows(namespace, |status| {
+            status.contains("mounted by AppService/app-web")
+        })
+        .await?;
+        volume(namespace, "backup files").await?;
+        answers(namespace, "/add/second", "first second").await?;
+
+        application["spec"]["services"][0]["env"] = json!([{"name": "TRY", "value": "2"}]);
+        namespace.start(&application).await?;
+        shows(namespace, without_old_name).await?;
+        namespace
+            .kubectl("wait deployment/app-files-files-backup --for=delete --timeout=55s")
+            .await?;
+        answers(namespace, "/", "first").await?;
+        volume(namespace, "restore --from app.files --name again --yes").await?;
+        answers(namespace, "/", "first second").await
+    })
+    .await
+}
+
+#[tokio::test]
 async fn a_service_returns_to_its_files_if_it_gets_a_shared_volume_of_another_zone() -> Result<()> {
     in_namespace("volume-zones", async |namespace| {
         let mut application = fixture("uploads")?;
@@ -155,10 +194,12 @@ async fn a_bucket_brings_the_files_to_a_new_application_before_its_first_start()
 }
 
 async fn volume(namespace: &TestNamespace, line: &str) -> Result<String> {
+    orlop(namespace, &format!("volume {line}")).await
+}
+
+async fn orlop(namespace: &TestNamespace, line: &str) -> Result<String> {
     let mut orlop = tokio::process::Command::new(orlop_suites::built("orlop")?);
-    orlop
-        .args(["volume", "-n", namespace.name()])
-        .args(line.split(' '));
+    orlop.args(line.split(' ')).args(["-n", namespace.name()]);
     namespace.cluster.run(orlop, line, WAIT_MAX).await
 }
 

@@ -124,9 +124,15 @@ impl ValidatedBackup {
             missing(format!("the {noun} '{name}' has no store for backups")).with_fix(fix)
         };
         if self.spec.volume.is_some() {
+            let volume = ValidatedVolume::find(name, &self.settings, observed).map_err(missing)?;
+            if volume.is_at_rest() {
+                let detail =
+                    format!("the volume '{name}' has left the spec, and its backups have ended");
+                return Err(missing(detail));
+            }
             let ValidatedVolume {
                 backup, recorded, ..
-            } = ValidatedVolume::find(name, &self.settings, observed).map_err(missing)?;
+            } = volume;
             let backup = backup.ok_or_else(|| {
                 no_store("volume", &format!("spec.volumes[{}].backup", recorded.name))
             })?;

@@ -1,13 +1,14 @@
 //! The loss of a shared volume, and the objects of its backups.
 
 use jiff::Timestamp;
-use orlop_crds::{AppPlatform, CommonStatus as _, Reason, Restore};
-use orlop_plan::{Kind, Object, Observed, Write};
+use orlop_crds::{AppPlatform, CommonStatus as _, ConditionType, Reason, Restore};
+use orlop_plan::{Action, AgentsReading, Kind, Object, Observed, Write};
 use serde_json::{Value, from_value, json};
 
 use crate::{
     one_image::settings,
     pass::{plan, store},
+    tier::answer,
 };
 
 fn application() -> AppPlatform {
@@ -112,28 +113,129 @@ fn a_lost_volume_that_is_removed_and_added_again_is_still_lost() {
     }
 }
 
-#[test]
-fn the_backup_server_of_a_removed_volume_is_reported_and_keeps_its_connections_until_it_is_gone() {
-    let shop = &mut application();
-    let mut server =
-        created(Kind::Deployment, shop, &Observed::default())["shop-more-files-backup"].take();
-    server["metadata"]["uid"] = json!("uid-2");
-    let running = Observed {
-        children: vec![Object::from_value(Kind::Deployment, server).unwrap()],
-        ..Observed::default()
-    };
-    let declared = shop.status.clone().unwrap().flows;
+/// An application whose volume `more` has had a backup, and has just left the spec.
+fn after_removal() -> (AppPlatform, Observed) {
+    let (mut shop, mut observed) = (application(), with_claim("shop.more", "first"));
+    let secret = created(Kind::Secret, &mut shop, &observed)["shop-more-files-backup"].take();
+    observed.secrets = from_value(json!([secret])).unwrap();
+    report_store(&mut observed, None);
+    created(Kind::Deployment, &mut shop, &observed);
     shop.spec.volumes.remove(1);
-    for (observed, keeps_all) in [(&running, true), (&Observed::default(), false)] {
-        created(Kind::Deployment, shop, observed);
-        let status = shop.status.clone().unwrap();
-        assert_eq!(status.flows == declared, keeps_all);
-        let server = json!({"name": "more-files-backup", "kind": "Deployment", "neededBy": ["other", "web"]});
-        assert_eq!(
-            json!(status.retiring),
-            json!(Vec::from_iter(keeps_all.then_some(server)))
-        );
+    (shop, observed)
+}
+
+/// Lets the server of `more` answer with one backup, which was made for `request`.
+fn report_store(observed: &mut Observed, request: Option<&str>) {
+    let backup =
+        json!({"label": "one", "endedAt": Timestamp::UNIX_EPOCH, "bytes": 1, "request": request});
+    let store = from_value(json!({"isRead": true, "backups": [backup]})).unwrap();
+    let reading = AgentsReading {
+        volumes: [(
+            "shop-more-files-backup.test.svc.cluster.local".to_owned(),
+            store,
+        )]
+        .into(),
+        ..AgentsReading::default()
+    };
+    observed.snapshots.agents = Some(answer(reading, Timestamp::UNIX_EPOCH));
+}
+
+/// Whether the next pass wants the server of `more`.
+fn has_server(shop: &mut AppPlatform, observed: &Observed) -> bool {
+    let exists = created(Kind::Deployment, shop, observed)["shop-more-files-backup"].is_object();
+    let flows = json!(shop.status.as_ref().unwrap().flows).to_string();
+    assert_eq!(flows.contains("more-files-backup"), exists);
+    exists
+}
+
+/// Checks that the application asks for a backup until the store has it.
+fn make_requested_backup(shop: &mut AppPlatform, observed: &mut Observed) {
+    report_store(observed, None);
+    assert!(has_server(shop, observed) && has_server(shop, observed));
+    let planned = plan(shop, observed, &settings(), Timestamp::UNIX_EPOCH);
+    let [Action::Agent(task)] = &planned.actions[..] else {
+        panic!("{:?}", planned.actions);
+    };
+    report_store(observed, Some(&task.argument));
+    assert!(has_server(shop, observed));
+    assert_eq!(
+        plan(shop, observed, &settings(), Timestamp::UNIX_EPOCH).actions,
+        []
+    );
+}
+
+#[test]
+fn a_removed_volume_has_its_server_while_a_revision_mounts_it_and_until_its_last_backup() {
+    let (mut shop, mut observed) = after_removal();
+    let mut web = created(Kind::AppService, &mut shop.clone(), &observed)["shop-web"].take();
+    (web["metadata"]["uid"], web["status"]) =
+        (json!("uid-2"), json!({"sharedClaims": ["shop.more"]}));
+    let with_old_revision = vec![Object::from_value(Kind::AppService, web).unwrap()];
+
+    observed.children = with_old_revision.clone();
+    make_requested_backup(&mut shop, &mut observed);
+    // The second round is an undo.
+    for _ in 0..2 {
+        observed.children = with_old_revision.clone();
+        assert!(has_server(&mut shop, &observed));
+        observed.children.clear();
+        make_requested_backup(&mut shop, &mut observed);
+        assert!(!has_server(&mut shop, &observed));
     }
+}
+
+#[test]
+fn a_last_backup_that_cannot_be_made_is_reported_until_the_claim_is_deleted() {
+    let (mut shop, mut observed) = after_removal();
+    let server = shop.status.as_mut().unwrap().volumes[1]
+        .server
+        .as_mut()
+        .unwrap();
+    server.volume.backup =
+        from_value(json!({"store": {"encryptionSecretName": "deleted"}})).unwrap();
+    assert!(has_server(&mut shop, &observed));
+    let status = shop.status.clone().unwrap();
+    let cause = status.volumes[1].protection_cause.as_ref().unwrap();
+    assert!(
+        cause.fix.contains("delete the claim 'shop.more'"),
+        "{cause}"
+    );
+    assert_eq!(
+        status
+            .condition(ConditionType::DataProtected)
+            .unwrap()
+            .status,
+        "False"
+    );
+
+    observed.claims[0].metadata.deletion_timestamp =
+        observed.claims[0].metadata.creation_timestamp.clone();
+    assert!(!has_server(&mut shop, &observed));
+    assert_eq!(shop.status.unwrap().volumes.len(), 1);
+}
+
+#[test]
+fn a_restore_from_a_volume_that_was_just_removed_waits_for_its_backup() {
+    let (mut shop, mut observed) = after_removal();
+    let back: Restore = from_value(json!({
+        "metadata": {"name": "back", "namespace": "test", "uid": "uid-3", "generation": 1},
+        "spec": {"volume": "shop.files", "from": {"volume": "shop.more"}},
+    }))
+    .unwrap();
+    let starts = |shop: &AppPlatform| {
+        let observed = Observed {
+            referenced: vec![shop.clone().into()],
+            ..with_claim("shop-more-files-backup", "store")
+        };
+        !plan(&back, &observed, &settings(), Timestamp::UNIX_EPOCH)
+            .writes
+            .is_empty()
+    };
+    assert!(!starts(&shop));
+    has_server(&mut shop, &observed);
+    assert!(!starts(&shop));
+    make_requested_backup(&mut shop, &mut observed);
+    assert!(starts(&shop));
 }
 
 #[test]
@@ -166,16 +268,16 @@ fn a_new_volume_is_created_where_the_claim_that_it_replaces_is() {
 
 #[test]
 fn a_renamed_volume_is_created_beside_its_old_store_also_if_the_first_pass_does_not_write() {
-    let shop = &mut application();
-    let mut observed = with_claim("shop.more", "first");
+    let (mut shop, mut observed) = after_removal();
     observed.claims[0].metadata.annotations = None;
     observed
         .claims
         .extend(with_claim("shop-more-files-backup", "store").claims);
-    created(Kind::PersistentVolumeClaim, shop, &observed);
-    shop.spec.volumes[1].name = "media".to_owned();
+    shop.spec
+        .volumes
+        .push(from_value(json!({"name": "media", "size": "1Gi"})).unwrap());
     for _ in 0..2 {
-        let claims = created(Kind::PersistentVolumeClaim, shop, &observed);
+        let claims = created(Kind::PersistentVolumeClaim, &mut shop, &observed);
         assert_eq!(selected_node(&claims["shop.media"]), "node-2");
     }
 }

@@ -119,7 +119,7 @@ impl Engine for Backups {
             backups: catalog.backups.iter().map(Backup::info).collect(),
             until: catalog.latest().map(|(_, reach)| reach.next().second()),
             owner: catalog.backups.last().map(|it| it.database.clone()),
-            last_timeline: 0,
+            ..Content::default()
         })
     }
 

@@ -37,8 +37,8 @@ impl Pass<'_> {
     /// Two applications can declare one queue of an external broker with different times, and would overwrite each
     /// other for ever. So each spec lowers a time only once. After that the longer time stays, which deletes nothing.
     pub(super) fn may_shorten(self) -> bool {
-        self.declared_generation(false)
-            .is_none_or(|declared| Some(declared) != self.broker.generation)
+        let declared = self.recorded.and_then(|status| status.declared_generation);
+        self.broker.nodes().is_some() || declared.is_none() || declared != self.broker.generation
     }
 
     /// The record for [`Self::may_shorten`]. `has_settings`: whether the broker was seen with all that the spec declares.

@@ -11,7 +11,7 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Secret};
-use orlop_crds::{Fix, Reason, RootCause};
+use orlop_crds::{Fix, Reason, RootCause, cache_tier::CacheMode};
 
 use super::{Size, progress::Progress, validate::ValidatedCache};
 use crate::{
@@ -21,7 +21,6 @@ use crate::{
 };
 
 const MODE: &str = "orlop.dev/cache-mode";
-const SHARDED: &str = "Sharded";
 
 /// The claims that a deleted cache could have left in addition to those of the declared nodes.
 pub(super) fn further_claims(cache: &ValidatedCache) -> Vec<ObjectName> {
@@ -36,7 +35,7 @@ pub(super) fn further_claims(cache: &ValidatedCache) -> Vec<ObjectName> {
         .collect()
 }
 
-/// The Secret with the credentials, which stays as long as the volumes, and with the mode that they were written in.
+/// Records the mode of the cache on the Secret with its credentials, because that stays as long as the volumes.
 pub(super) fn with_mode(mut secret: Secret, cache: &ValidatedCache) -> Secret {
     let annotations = secret.metadata.annotations.get_or_insert_default();
     annotations.insert(MODE.to_owned(), mode(cache).to_owned());
@@ -44,11 +43,7 @@ pub(super) fn with_mode(mut secret: Secret, cache: &ValidatedCache) -> Secret {
 }
 
 fn mode(cache: &ValidatedCache) -> &'static str {
-    if cache.is_replicated() {
-        "Replicated"
-    } else {
-        SHARDED
-    }
+    cache.effective.mode.unwrap_or_default().as_str()
 }
 
 /// Why a new cache must not start: it would be ready without the keys that its volumes have in the other mode.
@@ -60,7 +55,7 @@ pub(super) fn other_mode(cache: &ValidatedCache, observed: &Observed) -> Option<
     let recorded = secret.and_then(|secret| annotation(&secret.metadata, MODE));
     // The Secret may be lost, or from a version without this record.
     let earlier = recorded
-        .or((last_shard > 0).then_some(SHARDED))
+        .or((last_shard > 0).then_some(CacheMode::Sharded.as_str()))
         .filter(|earlier| *earlier != mode(cache))?;
     let detail = format!(
         "the kept volumes are those of a cache with `mode: {earlier}`, and `mode: {}` would have none of their keys",

@@ -5,17 +5,14 @@ use std::collections::BTreeSet;
 
 use orlop_crds::{AppPlatformStatus, Flow};
 
-use super::{children, shared_volumes::RemovedServer, validate::ValidatedPlatform};
+use super::{children, shared_volumes::Volumes, validate::ValidatedPlatform};
 use crate::{
     Kind, Neighbour, Object, ObjectName, Observed,
     isolation::{
         Isolation, Peer, Pods, Scope,
         flows::{self, flow, uses},
     },
-    kinds::{
-        edge::{DesiredEdge, METRICS_PORT},
-        volume::ValidatedVolume,
-    },
+    kinds::edge::{DesiredEdge, METRICS_PORT},
     names::{EDGE, EDGE_PORTS},
     program::bindings,
 };
@@ -23,26 +20,11 @@ use crate::{
 pub(super) fn of(
     platform: &ValidatedPlatform,
     edge: Option<&DesiredEdge<'_>>,
-    removed_servers: &[RemovedServer],
-    recorded: Option<&AppPlatformStatus>,
+    volumes: &Volumes<'_>,
     observed: &Observed,
 ) -> Vec<Flow> {
     let application = Pods::of(Kind::AppPlatform, &platform.application.name);
-    let mut all: BTreeSet<_> = platform
-        .volumes
-        .iter()
-        .flat_map(ValidatedVolume::flows)
-        .collect();
-    // Only the status still knows the store of a removed volume.
-    for server in removed_servers {
-        let pods = application.part(&server.component).to_string();
-        let earlier = recorded.iter().flat_map(|status| &status.flows);
-        all.extend(
-            earlier
-                .filter(|flow| flow.from == pods || flow.to == pods)
-                .cloned(),
-        );
-    }
+    let mut all = BTreeSet::from_iter(volumes.flows());
     if let Some(edge) = edge {
         let pods = &application.part(EDGE);
         all.insert(flow(Peer::Anywhere, pods, EDGE_PORTS));

@@ -13,10 +13,7 @@
 pub(super) mod hosts;
 pub(super) mod routes;
 
-use std::{
-    cell::LazyCell,
-    collections::{BTreeMap, BTreeSet},
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use orlop_crds::{
     Api, AppPlatformStatus, CommonStatus as _, Reason,
@@ -25,7 +22,7 @@ use orlop_crds::{
     pod::{Claim, Volume},
 };
 
-use super::{component, migrations, validate::ValidatedPlatform};
+use super::{component, host_names, migrations, validate::ValidatedPlatform};
 use crate::{
     Kind, Object, ObjectName, Observed, Writes,
     names::EDGE,
@@ -84,20 +81,21 @@ impl Handover<'_> {
             .iter()
             .filter(|new| self.awaits_migration(new));
         let unmigrated: BTreeSet<_> = unmigrated.map(Object::name).collect();
+        let behind_removed_names = hosts::behind_removed_names(self);
         let mut retiring = Retiring::new();
         // Each round finds the components that those of the last round use.
         for _ in 0..undeclared.len() {
             for old in &undeclared {
                 let name = old.name();
                 // No spec shows which programs use a host name.
-                let has_host_name =
-                    !is_single_instance(old) && hosts::has_removed_name(self, &name);
+                let has_removed_name =
+                    !is_single_instance(old) && behind_removed_names.contains(&name.name);
                 let declared = self.declared.iter().filter(|new| {
                     let may_replace =
                         || unmigrated.contains(&new.name()) || hosts::moves_between(self, old, new);
                     let is_needed = self.has_used(&new.name(), &name)
                         || is_successor(new, old)
-                        || has_host_name && is_program(new)
+                        || has_removed_name && is_program(new)
                         || is_program(old) && !is_single_instance(old) && may_replace();
                     is_needed && !self.has_taken_over(new)
                 });
@@ -123,27 +121,19 @@ impl Handover<'_> {
             && self.with_declared_spec(&name).is_none()
     }
 
-    /// Those of these objects that must stay, although they have left the spec. No record shows which revision needs
-    /// a short host name or writes to a shared volume, so each program counts as a user while an earlier revision of
-    /// it may run.
-    pub(super) fn while_old_revisions_run(
-        &self,
-        removed: impl IntoIterator<Item = ObjectName>,
-    ) -> Retiring {
-        // Most passes have no such object.
-        let users = LazyCell::new(|| {
-            self.declared
-                .iter()
-                .filter(|component| is_program(component))
-                .filter(|program| !self.has_taken_over(program))
-                .map(|program| self.component(&program.name()))
-                .collect::<BTreeSet<_>>()
-        });
+    /// The short host names that must stay, although they have left the spec. No record shows which revision needs
+    /// one, so they stay while an earlier revision of any program may run.
+    pub(super) fn removed_names_in_use(&self) -> Vec<ObjectName> {
+        let mut removed = host_names::removed(&self.platform.spec, self.observed);
+        removed.retain(|alias| self.live(alias).is_some());
+        let mut programs = self
+            .declared
+            .iter()
+            .filter(|component| is_program(component));
+        if !removed.is_empty() && programs.all(|program| self.has_taken_over(program)) {
+            removed.clear();
+        }
         removed
-            .into_iter()
-            .filter(|name| self.live(name).is_some() && !users.is_empty())
-            .map(|name| (name, (*users).clone()))
-            .collect()
     }
 
     /// Whether the status has all users but the edge, whose configurations show what it uses.

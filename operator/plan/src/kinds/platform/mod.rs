@@ -27,7 +27,7 @@ use self::{
     handover::{Handover, routes},
     jobs::Jobs,
     secrets::Secrets,
-    shared_volumes::{RemovedServer, Volumes},
+    shared_volumes::Volumes,
     status::Pending,
     validate::ValidatedPlatform,
 };
@@ -89,7 +89,7 @@ impl Reconcile for AppPlatform {
             sources: Sources {
                 denied_port: flows::scope(platform)
                     .and_then(|it| enforcement::source(it, observed)),
-                agents: shared_volumes::backup_servers(platform),
+                agents: shared_volumes::backup_servers(platform, observed),
                 ..Sources::default()
             },
             certificate: None,
@@ -172,20 +172,17 @@ impl Reconcile for AppPlatform {
             DesiredEdge::new(&platform.application, edge, routes, observed, now)
         });
         let edge = edge.as_ref();
-        let mut retiring = handover.retiring(|service| edge.is_some_and(|it| it.leads_to(service)));
-        let servers = RemovedServer::all(platform, observed);
-        let deployments = servers.iter().map(|server| server.deployment.clone());
-        retiring.extend(handover.while_old_revisions_run(deployments));
+        let retiring = handover.retiring(|service| edge.is_some_and(|it| it.leads_to(service)));
         let unmigrated = migrations::Waiting::new(&handover);
         let mut held = handover.held();
 
-        let flows = flows::of(platform, edge, &servers, recorded, observed);
+        let volumes = Volumes::new(platform, observed, now);
+        let flows = flows::of(platform, edge, &volumes, observed);
         let isolation = flows::isolation(platform, &flows, recorded, observed);
 
         // No pod starts without its policies, secrets and claims, or while a host name leads to another application.
         // The edge refers to the components, so it follows them.
         let secrets = Secrets::new(platform, recorded, observed);
-        let volumes = Volumes::new(platform, observed);
         let hosts = host_names::objects(&handover);
         let policies = isolation.iter().flat_map(|it| &it.policies);
         let first = policies.chain(&secrets.objects).chain(&hosts);
@@ -203,12 +200,7 @@ impl Reconcile for AppPlatform {
         keep.extend(volumes.complete(&mut objects));
         // A Secret that lacks its value is not among the objects, and must not be deleted.
         keep.extend(secrets::to_read(platform));
-        let aliases = host_names::removed(&platform.spec, observed);
-        keep.extend(handover.while_old_revisions_run(aliases).into_keys());
-        let staying = servers
-            .iter()
-            .filter(|server| retiring.contains_key(&server.deployment));
-        keep.extend(staying.flat_map(RemovedServer::companions));
+        keep.extend(handover.removed_names_in_use());
         keep.extend(retiring.keys().chain(held.keys()).cloned());
         keep.extend(edge.into_iter().flat_map(|edge| edge.keep(observed)));
         let mut writes = Writes::new(objects, keep, recorded, observed);

@@ -2,18 +2,18 @@
 
 use jiff::Timestamp;
 use orlop_crds::{
-    AppPlatformSpec, AppPlatformStatus, Reason, RootCause, app_platform::SharedVolume, pod::Volume,
+    AppPlatformSpec, AppPlatformStatus, Flow, Reason, RootCause, app_platform::VolumeStatus,
+    pod::Volume,
 };
 
 use super::validate::ValidatedPlatform;
 use crate::{
     AgentsSource, Invalid, Kind, Object, ObjectName, Observed, Report,
-    engine::DEADLINE,
+    engine::{DEADLINE, soon},
     kinds::{
         database::backup::restores,
-        volume::{RemovedVolume, ValidatedVolume},
+        volume::{ValidatedVolume, mounts},
     },
-    kube::{labels, metadata::label},
     program::volumes::shared,
 };
 
@@ -78,22 +78,32 @@ pub(super) fn claim_names(platform: &ValidatedPlatform) -> impl Iterator<Item = 
     names.map(|name| ObjectName::new(Kind::PersistentVolumeClaim, &name))
 }
 
-/// The objects that the application reads for its volumes.
-pub(super) fn to_read(platform: &ValidatedPlatform, observed: &Observed) -> Vec<ObjectName> {
-    let declared = platform
+/// The declared volumes, and the removed ones whose backup servers may have to run.
+fn awake<'a>(
+    platform: &'a ValidatedPlatform,
+    observed: &'a Observed,
+) -> impl Iterator<Item = &'a ValidatedVolume> {
+    let removed = platform.removed_volumes.iter();
+    platform
         .volumes
         .iter()
-        .flat_map(|volume| volume.to_read(observed));
+        .chain(removed.filter_map(|volume| volume.awake(observed)))
+}
+
+/// The objects that the application reads for its volumes.
+pub(super) fn to_read(platform: &ValidatedPlatform, observed: &Observed) -> Vec<ObjectName> {
     let removed = platform.removed_volumes.iter();
-    declared
+    awake(platform, observed)
+        .flat_map(|volume| volume.to_read(observed))
         .chain(removed.map(|volume| ObjectName::new(Kind::PersistentVolumeClaim, &volume.claim)))
         .collect()
 }
 
-pub(super) fn backup_servers(platform: &ValidatedPlatform) -> Option<AgentsSource> {
-    let volumes: Vec<_> = platform
-        .volumes
-        .iter()
+pub(super) fn backup_servers(
+    platform: &ValidatedPlatform,
+    observed: &Observed,
+) -> Option<AgentsSource> {
+    let volumes: Vec<_> = awake(platform, observed)
         .filter_map(ValidatedVolume::server_host)
         .collect();
     (!volumes.is_empty()).then(|| AgentsSource {
@@ -102,41 +112,11 @@ pub(super) fn backup_servers(platform: &ValidatedPlatform) -> Option<AgentsSourc
     })
 }
 
-/// The backup server of a volume that has left the spec. It retires like a component, because an earlier revision may
-/// still write to the volume.
-pub(super) struct RemovedServer {
-    pub(super) deployment: ObjectName,
-    /// Its name in the labels of its pods.
-    pub(super) component: String,
-}
-
-impl RemovedServer {
-    pub(super) fn all(platform: &ValidatedPlatform, observed: &Observed) -> Vec<Self> {
-        let removed = observed.deployments().filter_map(|deployment| {
-            let name = deployment.metadata.name.as_ref()?;
-            let component = label(&deployment.metadata, labels::NAME)?;
-            let mut declared = platform.volumes.iter();
-            let is_removed = component.ends_with(SharedVolume::BACKUP_SUFFIX)
-                && declared.all(|volume| volume.server() != *name);
-            is_removed.then(|| Self {
-                deployment: ObjectName::new(Kind::Deployment, name),
-                component: component.to_owned(),
-            })
-        });
-        removed.collect()
-    }
-
-    /// The objects that stay as long as its Deployment.
-    pub(super) fn companions(&self) -> [ObjectName; 3] {
-        [Kind::Service, Kind::Secret, Kind::ConfigMap]
-            .map(|kind| ObjectName::new(kind, &self.deployment.name))
-    }
-}
-
 /// The volumes in one pass.
 pub(super) struct Volumes<'a> {
     all: &'a [ValidatedVolume],
-    removed: &'a [RemovedVolume],
+    /// The status of each removed volume that is remembered, with the volume if its backup server must run.
+    removed: Vec<(VolumeStatus, Option<&'a ValidatedVolume>)>,
     observed: &'a Observed,
     pub(super) claims: Vec<Object>,
     /// Claims whose programs are not created or changed before a Restore has succeeded, so that none sees them empty.
@@ -145,7 +125,11 @@ pub(super) struct Volumes<'a> {
 }
 
 impl<'a> Volumes<'a> {
-    pub(super) fn new(platform: &'a ValidatedPlatform, observed: &'a Observed) -> Self {
+    pub(super) fn new(
+        platform: &'a ValidatedPlatform,
+        observed: &'a Observed,
+        now: Timestamp,
+    ) -> Self {
         let (mut claims, mut awaited, mut problems) = (Vec::new(), Vec::new(), Vec::new());
         for volume in &platform.volumes {
             match volume.claim(platform.metadata(volume.name.clone()), observed) {
@@ -161,12 +145,26 @@ impl<'a> Volumes<'a> {
         }
         Self {
             all: &platform.volumes,
-            removed: &platform.removed_volumes,
+            removed: platform
+                .removed_volumes
+                .iter()
+                .filter_map(|volume| volume.next(observed, now))
+                .collect(),
             observed,
             claims,
             awaited,
             problems,
         }
+    }
+
+    /// The volumes that get a backup server if they have `backup`.
+    fn served(&self) -> impl Iterator<Item = &'a ValidatedVolume> {
+        let removed = self.removed.iter().filter_map(|(_, running)| *running);
+        self.all.iter().chain(removed)
+    }
+
+    pub(super) fn flows(&self) -> Vec<Flow> {
+        self.served().flat_map(ValidatedVolume::flows).collect()
     }
 
     /// Removes the programs that wait from the objects to write, and adds the objects of the backups. Returns what must
@@ -176,7 +174,7 @@ impl<'a> Volumes<'a> {
             self.awaited.iter().any(|claim| mounts(object, claim))
         });
         let mut keep: Vec<_> = waiting.map(|object| object.name()).collect();
-        for volume in self.all {
+        for volume in self.served() {
             objects.extend(volume.backup_objects(self.observed));
             keep.extend(volume.drills(self.observed));
         }
@@ -191,13 +189,19 @@ impl<'a> Volumes<'a> {
             remarks += &volume.remark(&status, now);
             report.status.volumes.push(status);
         }
-        let is_new = |claim: &Object| self.observed.claim(&claim.name().name).is_none();
-        let has_new_claim = self.claims.iter().any(is_new);
-        let remembered = self
-            .removed
-            .iter()
-            .filter_map(|volume| volume.status(has_new_claim, self.observed));
-        report.status.volumes.extend(remembered);
+        for (mut status, running) in self.removed {
+            if let Some(volume) = running {
+                conditions.extend(volume.report_backups(&mut status, self.observed, now));
+                remarks += &removal_remark(&status);
+                // The next pass sends a recorded request, or deletes the server after its last backup.
+                let next_pass = status.awaits_backup_after_removal().then(|| soon(now));
+                report.wake_at = report.wake_at.into_iter().chain(next_pass).min();
+                report
+                    .actions
+                    .extend(volume.follow_request(&mut status, self.observed, now));
+            }
+            report.status.volumes.push(status);
+        }
         let worst = conditions
             .into_iter()
             .min_by_key(|condition| (condition.status, condition.reason));
@@ -216,25 +220,11 @@ impl<'a> Volumes<'a> {
     }
 }
 
-/// Whether the object runs a program with this claim.
-fn mounts(object: &Object, claim: &str) -> bool {
-    let job = match object {
-        Object::AppService(service) => {
-            return shared::claims(&service.spec.container.extensions.volumes).contains(claim);
-        }
-        Object::WorkerPool(pool) => {
-            return shared::claims(&pool.spec.extensions.volumes).contains(claim);
-        }
-        Object::CronJob(cron_job) => &cron_job.spec.job_template.spec,
-        Object::Job(job) => &job.spec,
-        _ => return false,
-    };
-    let volumes = job
-        .iter()
-        .flat_map(|job| &job.template.spec)
-        .flat_map(|pod| &pod.volumes)
-        .flatten();
-    volumes
-        .flat_map(|volume| &volume.persistent_volume_claim)
-        .any(|source| source.claim_name == claim)
+/// For the message of a ready application.
+fn removal_remark(status: &VolumeStatus) -> String {
+    let (name, removal) = (&status.name, status.removal.as_ref());
+    match removal.and_then(|removal| removal.needed_by.first()) {
+        Some(user) => format!("; {user} still mounts the removed volume '{name}'"),
+        None => format!("; the removed volume '{name}' is getting its last backup"),
+    }
 }

@@ -172,7 +172,7 @@ pub(crate) fn validate(
         edge_image: settings.images.edge.clone(),
         counts_clients: spec.counts_clients(),
     };
-    let removed_volumes = RemovedVolume::all(object, &application.name);
+    let removed_volumes = RemovedVolume::all(object, &application.name, settings)?;
     let volumes = object.spec.volumes.iter();
     let volumes =
         volumes.map(|declared| ValidatedVolume::new(object, declared, &removed_volumes, settings));

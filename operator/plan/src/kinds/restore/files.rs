@@ -24,11 +24,11 @@ use crate::{
         database::{
             agent::{Agent, LABEL_CHARS_MAX},
             backup::{
-                flows, restores,
+                explain_zones, flows, restores,
                 server::{self, Server},
             },
         },
-        volume::{self, ValidatedVolume},
+        volume::ValidatedVolume,
     },
     names::at_most,
     program::job,
@@ -39,6 +39,15 @@ struct Source {
     volume: String,
     store: Store,
     target: Target,
+}
+
+impl Source {
+    /// The claim of the store. `None` for a bucket.
+    fn claim(&self) -> Option<ObjectName> {
+        let name = Agent::Volume.server(&self.volume);
+        let name = ObjectName::new(Kind::PersistentVolumeClaim, &name);
+        self.store.s3.is_none().then_some(name)
+    }
 }
 
 pub(super) fn to_read(restore: &ValidatedRestore, observed: &Observed) -> Vec<ObjectName> {
@@ -93,9 +102,14 @@ pub(super) fn plan(
             Ok(restore.recorded.clone())
         }
         // A Job whose pod was removed with its answer is deleted, and runs again.
-        Some((_, Some(job))) => follow(restore, job, observed, now)
-            .inspect(|_| keep.push(job::name(job)))
-            .unwrap_or_else(|| Ok(restore.recorded.clone())),
+        Some((_, Some(job))) => follow(
+            restore,
+            (job, source.iter().flatten().next()),
+            observed,
+            now,
+        )
+        .inspect(|_| keep.push(job::name(job)))
+        .unwrap_or_else(|| Ok(restore.recorded.clone())),
     };
     let (mut status, readiness) = match next {
         Ok(status) if status.phase.is_none() => (
@@ -229,15 +243,25 @@ fn new_job(
         return Err(cause);
     }
     let lacks_claim = |source: &&Source| {
-        source.store.s3.is_none()
-            && observed
-                .claim(&Agent::Volume.server(&source.volume))
-                .is_none()
+        let claim = source.claim();
+        claim.is_some_and(|claim| observed.claim(&claim.name).is_none())
     };
     if let Some(Source { volume, .. }) = source.filter(lacks_claim) {
         return Err(restore.without_store(format!("no claim with backups of '{volume}' exists")));
     }
     let is_search = restore.recorded.phase.is_none();
+    // The newest files of a volume that was just renamed are about to reach its store.
+    let is_outdated = |source: &&Source| {
+        source.target == Target::Latest
+            && source.volume != restore.subject
+            && ValidatedVolume::find(&source.volume, &restore.settings, observed)
+                .is_ok_and(|volume| volume.awaits_last_backup())
+    };
+    if let Some(Source { volume, .. }) = source.filter(is_outdated) {
+        let detail =
+            format!("the removed volume '{volume}' is getting a backup of its present files");
+        return Err(owner.cause(Reason::Progressing, detail));
+    }
     let work = match (server.as_ref().zip(source), &restore.from.old_data) {
         (Some((server, source)), _) => {
             let work = if is_search {
@@ -269,7 +293,7 @@ fn new_job(
 /// `None` if the Job has ended without an answer.
 fn follow(
     restore: &ValidatedRestore,
-    job: &Job,
+    (job, source): (&Job, Option<&Source>),
     observed: &Observed,
     now: Timestamp,
 ) -> Option<Next> {
@@ -278,9 +302,10 @@ fn follow(
         let cause =
             job::blocking_cause(job, observed, now).filter(|cause| !cause.reason.is_transient());
         return Some(cause.map_or(Ok(recorded), |cause| {
-            Err(volume::explain_zones(
+            Err(explain_zones(
                 cause.at(&restore.identity.component, &name),
                 &restore.subject,
+                source.and_then(Source::claim),
                 observed,
             ))
         }));

@@ -22,6 +22,7 @@ use crate::{
     program::{
         job,
         revision::{Revision, pods_of},
+        volumes::shared,
     },
     release::{Decision, Start, Traffic, messages, ready_replicas},
 };
@@ -96,12 +97,16 @@ impl<'a> View<'a> {
         }
     }
 
-    pub(super) fn status(&self) -> AppServiceStatus {
+    pub(super) fn status(&self, recorded: Option<&AppServiceStatus>) -> AppServiceStatus {
         let service = self.service;
         let selector = build::selector(&service.name, &self.decision.select);
         let Size { replicas, ready } = self.active_size;
         AppServiceStatus {
             record: self.record(),
+            shared_claims: shared::mounted(
+                recorded.map(|status| &*status.shared_claims),
+                self.observed,
+            ),
             replicas: Some(replicas),
             ready_replicas: Some(ready),
             selector: Some(labels::selector_text(&selector)),

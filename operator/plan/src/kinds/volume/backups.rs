@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::PodTemplateSpec;
-use orlop_contract::HEALTH_PORT;
+use orlop_contract::{HEALTH_PORT, backup::StoreStatus};
 use orlop_crds::{
     Flow,
     app_platform::{SharedVolume, VolumeStatus},
@@ -59,6 +59,10 @@ pub(super) fn validate(
 pub(super) fn in_application(field: &str, volume: &SharedVolume) -> String {
     let rest = field.split_once(".backup").map_or("", |(_, rest)| rest);
     format!("spec.volumes[{}].backup{rest}", volume.name)
+}
+
+fn polled(observed: &Observed, now: Timestamp) -> Option<&AgentsReading> {
+    observed.snapshots.agents.as_ref()?.recent(now)
 }
 
 impl ValidatedVolume {
@@ -169,6 +173,16 @@ impl ValidatedVolume {
         all
     }
 
+    /// The answer of its server. `None` until that has read its store.
+    pub(super) fn store<'a>(
+        &self,
+        observed: &'a Observed,
+        now: Timestamp,
+    ) -> Option<&'a StoreStatus> {
+        let store = polled(observed, now)?.volumes.get(&self.server_host()?);
+        store.filter(|store| store.is_read)
+    }
+
     /// Fills the fields about backups in the status, and returns the condition `DataProtected` for this volume.
     pub(crate) fn report_backups(
         &self,
@@ -176,16 +190,9 @@ impl ValidatedVolume {
         observed: &Observed,
         now: Timestamp,
     ) -> Option<ConditionUpdate> {
-        let (backups, host) = (self.backups(observed)?, self.server_host()?);
-        let polled = observed
-            .snapshots
-            .agents
-            .as_ref()
-            .and_then(|snapshot| snapshot.recent(now));
-        let store = polled
-            .and_then(|polled| polled.volumes.get(&host))
-            .filter(|store| store.is_read);
-        let reading = polled.map(|_| AgentsReading {
+        let (backups, store) = (self.backups(observed)?, self.store(observed, now));
+        status.server = self.server_settings().map(Box::new);
+        let reading = polled(observed, now).map(|_| AgentsReading {
             store: store.cloned(),
             ..AgentsReading::default()
         });
@@ -205,6 +212,12 @@ impl ValidatedVolume {
         status
             .old_data
             .clone_from(store.map_or(&self.recorded.old_data, |store| &store.old_data));
+        if self.is_removed {
+            status.protection_cause = status
+                .protection_cause
+                .take()
+                .map(|cause| self.with_fix_after_removal(cause));
+        }
         if let Some(uid) = self
             .recorded
             .uid

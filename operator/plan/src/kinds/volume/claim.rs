@@ -34,21 +34,6 @@ pub(super) fn replacement_annotation(declared: &SharedVolume) -> String {
     format!("volumes.orlop.dev/replace-{}", declared.name)
 }
 
-/// Gives the fix for the pod of an agent that finds no node, although all claims have their volumes.
-pub(crate) fn explain_zones(cause: RootCause, volume: &str, observed: &Observed) -> RootCause {
-    if cause.reason != Reason::VolumePending
-        || observed.claim(volume).is_none()
-        || !observed.claims.iter().all(may_have_data)
-    {
-        return cause;
-    }
-    cause.with_fix(Fix::outside(format!(
-        "one node must reach both the files and their store: if the claim '{volume}' has no files that you need, delete it \
-         and its pods while a Restore names the store in `from.volume`; if the store has no backups that you need, delete \
-         its claim and its pod"
-    )))
-}
-
 impl ValidatedVolume {
     /// The claim to write, or why the files are lost or about to be.
     pub(crate) fn claim(

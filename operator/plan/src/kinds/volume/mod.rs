@@ -1,7 +1,7 @@
 //! A shared volume of an application, as the application itself, a Backup and a Restore see it.
 //!
 //! `claim` creates its claim and notices a loss. `backups` gives it the backup server of a database, with another
-//! agent. `removed` remembers a loss after the volume has left the spec.
+//! agent. `removed` continues both after the volume has left the spec.
 
 mod backups;
 mod claim;
@@ -14,13 +14,13 @@ use k8s_openapi::{
 use orlop_contract::volume::FILES_DIR;
 use orlop_crds::{
     AppPlatform, AppPlatformSpec, CommonStatus as _, ConditionType, DeletionPolicy, Restore,
-    app_platform::{SharedVolume, VolumeStatus},
+    app_platform::{SharedVolume, VolumeServer, VolumeStatus},
     pod::{PodExtensions, PodOptions, RunAs},
 };
 
-pub(crate) use self::{claim::explain_zones, removed::RemovedVolume};
+pub(crate) use self::removed::RemovedVolume;
 use crate::{
-    Invalid, Kind, ObjectName, Observed, Settings,
+    Invalid, Kind, Object, ObjectName, Observed, Settings,
     kinds::database::{
         agent,
         backup::{self, ValidatedBackups},
@@ -36,6 +36,8 @@ pub(crate) struct ValidatedVolume {
     /// Name of the claim: `<application>.<volume>`.
     pub(crate) name: String,
     declared: SharedVolume,
+    /// Whether `declared` is from the status, because the spec no longer has it.
+    pub(crate) is_removed: bool,
     /// The application, with the backups of this volume as its component.
     pub(crate) owner: Tier,
     pub(crate) backup: Option<ValidatedBackups>,
@@ -47,8 +49,8 @@ pub(crate) struct ValidatedVolume {
     cluster_domain: String,
     /// UID of the lost claim that a user has given up.
     given_up: Option<String>,
-    /// Claims of the volumes that have just left the spec, or were lost before they did. If this one is new, it may be
-    /// one of them under another name.
+    /// Claims of the volumes that are leaving the application, or were lost before they left. If this one is new, it may
+    /// be one of them under another name.
     removed: Vec<String>,
     /// Other claims that its programs mount.
     beside: Vec<String>,
@@ -68,11 +70,12 @@ pub(crate) fn declaring_object(subject: &str) -> ObjectName {
     }
 }
 
-/// The programs that mount a volume, each with its name.
+/// The programs that mount a volume, each with the name of its object.
 fn programs<'a>(
     spec: &'a AppPlatformSpec,
+    application: &str,
     volume: &str,
-) -> Vec<(&'a str, &'a PodOptions, &'a PodExtensions)> {
+) -> Vec<(String, &'a PodOptions, &'a PodExtensions)> {
     let services = spec.services.iter().map(|service| {
         (
             service.name.as_str(),
@@ -95,7 +98,31 @@ fn programs<'a>(
         .chain(pools)
         .chain(jobs)
         .filter(|(_, _, pod)| shared::claims(&pod.volumes).contains(volume))
+        .map(|(name, pods, pod)| (names::of_component(application, name), pods, pod))
         .collect()
+}
+
+/// Whether the object runs a program with this claim.
+pub(crate) fn mounts(object: &Object, claim: &str) -> bool {
+    let job = match object {
+        Object::AppService(service) => {
+            return shared::claims(&service.spec.container.extensions.volumes).contains(claim);
+        }
+        Object::WorkerPool(pool) => {
+            return shared::claims(&pool.spec.extensions.volumes).contains(claim);
+        }
+        Object::CronJob(cron_job) => &cron_job.spec.job_template.spec,
+        Object::Job(job) => &job.spec,
+        _ => return false,
+    };
+    let volumes = job
+        .iter()
+        .flat_map(|job| &job.template.spec)
+        .flat_map(|pod| &pod.volumes)
+        .flatten();
+    volumes
+        .flat_map(|volume| &volume.persistent_volume_claim)
+        .any(|source| source.claim_name == claim)
 }
 
 impl ValidatedVolume {
@@ -111,7 +138,7 @@ impl ValidatedVolume {
             DeletionPolicy::Delete,
         )?;
         (owner.component, owner.part_of) = (declared.backup_component(), Some(owner.name.clone()));
-        let programs = programs(&application.spec, &declared.name);
+        let programs = programs(&application.spec, &owner.name, &declared.name);
         let pods = programs.first().map(|(_, pods, _)| PodOptions {
             tolerations: pods.tolerations.clone(),
             node_selector: pods.node_selector.clone(),
@@ -131,20 +158,18 @@ impl ValidatedVolume {
             invalid.field = backups::in_application(&invalid.field, declared);
             invalid
         });
-        let beside = programs.iter().flat_map(|(name, _, pod)| {
-            let program = names::of_component(&owner.name, name);
+        let beside = programs.iter().flat_map(|(program, _, pod)| {
             let volumes = pod.volumes.iter();
-            volumes.filter_map(move |volume| volume.claim_name(&program))
+            volumes.filter_map(|volume| volume.claim_name(program))
         });
+        let leaving = removed.iter().filter(|volume| !volume.is_at_rest());
         Ok(Self {
-            removed: removed.iter().map(|volume| volume.claim.clone()).collect(),
+            removed: leaving.map(|volume| volume.claim.clone()).collect(),
             beside: beside.collect(),
-            programs: programs
-                .iter()
-                .map(|(name, ..)| names::of_component(&owner.name, name))
-                .collect(),
+            programs: programs.into_iter().map(|(name, ..)| name).collect(),
             name: declared.claim_name(&owner.name),
             declared: declared.clone(),
+            is_removed: false,
             owner,
             backup: backup?,
             pods: pods.unwrap_or_default(),
@@ -170,7 +195,37 @@ impl ValidatedVolume {
         })
     }
 
-    /// The volume `<application>.<volume>` among the referenced applications, or why it cannot be used.
+    /// A volume that has left the spec, from what [`Self::server_settings`] has recorded.
+    fn of_record(
+        application: &AppPlatform,
+        server: &VolumeServer,
+        settings: &Settings,
+    ) -> Result<Self, Invalid> {
+        Ok(Self {
+            is_removed: true,
+            pods: PodOptions {
+                tolerations: server.tolerations.clone(),
+                node_selector: server.node_selector.clone(),
+                ..PodOptions::default()
+            },
+            ..Self::new(application, &server.volume, &[], settings)?
+        })
+    }
+
+    /// `None` without `backup`.
+    fn server_settings(&self) -> Option<VolumeServer> {
+        let mut volume = self.declared.clone();
+        let backup = volume.backup.as_mut()?;
+        (backup.run_as_user, backup.common.restore_drill) = (self.fixed_user, None);
+        Some(VolumeServer {
+            volume,
+            tolerations: self.pods.tolerations.clone(),
+            node_selector: self.pods.node_selector.clone(),
+        })
+    }
+
+    /// The volume `<application>.<volume>` among the referenced applications, or why it cannot be used. It may have
+    /// left the spec.
     pub(crate) fn find(
         name: &str,
         settings: &Settings,
@@ -180,17 +235,19 @@ impl ValidatedVolume {
             .references::<AppPlatform>()
             .find_map(|application| {
                 let owner = application.metadata.name.as_deref()?;
-                let declared = application
-                    .spec
-                    .volumes
-                    .iter()
-                    .find(|volume| volume.claim_name(owner) == name)?;
-                Some(
-                    Self::new(application, declared, &[], settings)
-                        .map_err(|invalid| format!("the application is invalid: {invalid}")),
-                )
+                let is_it = |volume: &SharedVolume| volume.claim_name(owner) == name;
+                if let Some(declared) = application.spec.volumes.iter().find(|volume| is_it(volume))
+                {
+                    return Some(Self::new(application, declared, &[], settings));
+                }
+                let recorded = application.status.as_ref()?.volumes.iter();
+                let mut servers = recorded.filter_map(|volume| volume.server.as_ref());
+                let server = servers.find(|server| is_it(&server.volume))?;
+                Some(Self::of_record(application, server, settings))
             });
-        found.unwrap_or_else(|| Err(format!("no application has the volume '{name}'")))
+        found
+            .ok_or_else(|| format!("no application has the volume '{name}'"))?
+            .map_err(|invalid| format!("the application is invalid: {invalid}"))
     }
 
     /// The Restores of this volume, in a pass of its application.

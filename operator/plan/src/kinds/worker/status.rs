@@ -19,7 +19,10 @@ use crate::{
     diagnosis::{self, Cause},
     engine::present_reason,
     kube::labels,
-    program::revision::{Revision, pods_of},
+    program::{
+        revision::{Revision, pods_of},
+        volumes::shared,
+    },
     release::{ReleasePolicy, Traffic, messages},
 };
 
@@ -66,6 +69,10 @@ impl View<'_> {
         let selector = |active: Revision| labels::selector_text(&build::selector(pool, &active));
         WorkerPoolStatus {
             record: messages::with_messages(self.record.clone(), self.policy),
+            shared_claims: shared::mounted(
+                recorded.map(|status| &*status.shared_claims),
+                self.observed,
+            ),
             scaling: Some(self.decision.record.clone()),
             replicas: Some(counts.replicas),
             ready_replicas: Some(counts.ready),

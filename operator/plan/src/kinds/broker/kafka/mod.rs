@@ -118,7 +118,8 @@ pub(super) fn plan(pass: Pass<'_>, kafka: &DeclaredKafka) -> Report<BrokerTierSt
     let lacks_copies = nodes
         .zip(state)
         .and_then(|(nodes, state)| copies::too_few(nodes, state));
-    let has_settings = state.is_some_and(|state| differing(pass, kafka, state).next().is_none());
+    let changed = state.map(|state| differing(pass, kafka, state).collect::<Vec<_>>());
+    let has_settings = changed.as_ref().is_some_and(Vec::is_empty);
     let status = BrokerTierStatus {
         declared_generation: pass.declared_generation(has_settings),
         endpoint: entries.ok().and_then(|mut entries| entries.remove("uri")),
@@ -128,15 +129,14 @@ pub(super) fn plan(pass: Pass<'_>, kafka: &DeclaredKafka) -> Report<BrokerTierSt
         ..pass.status(nodes, state.map(|state| existing(kafka, state)), counts)
     };
     // A new topic gets a replica on each node that runs, and no further one later.
-    let state = state.filter(|state| nodes.is_none_or(|it| state.nodes == u32::from(it.wanted)));
+    let has_all_nodes =
+        state.is_some_and(|state| nodes.is_none_or(|nodes| state.nodes == u32::from(nodes.wanted)));
     let source = source(broker, kafka, observed);
     let task = |declare: &Declare| {
         let (source, declare) = (source.clone()?, declare.clone());
         Some(Action::Kafka(Box::new(KafkaTask { source, declare })))
     };
-    let changed = state
-        .into_iter()
-        .flat_map(|state| differing(pass, kafka, state));
+    let changed = changed.filter(|_| has_all_nodes).into_iter().flatten();
     let report = Report {
         wake_at: count_at,
         actions: changed.filter_map(task).collect(),

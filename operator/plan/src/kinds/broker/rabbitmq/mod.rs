@@ -7,8 +7,6 @@ mod members;
 mod status;
 pub(super) mod topology;
 
-use std::collections::BTreeMap;
-
 use orlop_contract::queue::{ADMIN_USER, AMQP_PORT, MANAGEMENT_PORT, VHOST};
 use orlop_crds::{
     BindingReference, BrokerTier, BrokerTierStatus, Reason, RootCause, broker_tier::Replication,
@@ -50,11 +48,10 @@ struct Hosted {
 }
 
 pub(super) fn plan(pass: Pass<'_>, queues: &[DeclaredQueue]) -> Report<BrokerTierStatus> {
-    let mut hosted = match &pass.broker.hosting {
+    let hosted = match &pass.broker.hosting {
         Hosting::Own(nodes) => with_nodes(pass, nodes, queues),
         Hosting::External { secret } => without_nodes(pass, secret, queues),
     };
-    hosted.topology.keeps_longer_times = !pass.may_shorten();
     let snapshot = pass.observed.snapshots.rabbitmq.as_ref();
     let reading = snapshot.and_then(|snapshot| snapshot.recent(pass.now));
     let difference = reading.map(|reading| hosted.topology.diff(reading));
@@ -237,7 +234,7 @@ fn without_nodes(pass: Pass<'_>, secret: &str, queues: &[DeclaredQueue]) -> Host
     let keep = ObjectName::new(Kind::Secret, &BindingReference::of(&tier.name).name);
     Hosted {
         nodes: None,
-        topology: Topology::new(BTreeMap::new(), BTreeMap::new(), queues),
+        topology: Topology::of_external_broker(queues, !pass.may_shorten()),
         writes: Writes::new(binding.collect(), [keep], pass.recorded, pass.observed),
         actions: Vec::new(),
         status: BrokerTierStatus {

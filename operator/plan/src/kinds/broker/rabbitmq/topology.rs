@@ -30,7 +30,7 @@ pub(crate) struct Topology {
     /// In the order of their declaration. A queue comes after its dead-letter queue.
     queues: Vec<String>,
     /// Whether a policy stays if it keeps messages for longer than declared. Another application may have set it.
-    pub(crate) keeps_longer_times: bool,
+    keeps_longer_times: bool,
 }
 
 /// What a queue is for, and whether the spec has the settings of its policy.
@@ -123,6 +123,14 @@ const QUEUE_TYPE: &str = "x-queue-type";
 const QUORUM: &str = "quorum";
 
 impl Topology {
+    /// Orlop manages no users there.
+    pub(crate) fn of_external_broker(queues: &[DeclaredQueue], keeps_longer_times: bool) -> Self {
+        Self {
+            keeps_longer_times,
+            ..Self::new(BTreeMap::new(), BTreeMap::new(), queues)
+        }
+    }
+
     pub(crate) fn new(
         users: BTreeMap<String, User>,
         permissions: BTreeMap<String, Permission>,

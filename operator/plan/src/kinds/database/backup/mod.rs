@@ -74,6 +74,29 @@ impl<'a> From<&'a DatabaseTierStatus> for Recorded<'a> {
     }
 }
 
+/// Gives the fix for the pod of an agent that finds no node, although the claims of its `files` and of its `store` have
+/// their volumes. For example, the store is left from an earlier volume in another zone. A bucket has no claim.
+pub(crate) fn explain_zones(
+    cause: RootCause,
+    files: &str,
+    store: Option<ObjectName>,
+    observed: &Observed,
+) -> RootCause {
+    let is_bound = |name: &str| observed.claim(name).is_some_and(|claim| !is_waiting(claim));
+    match store {
+        Some(ObjectName { name: store, .. })
+            if cause.reason == Reason::VolumePending && is_bound(files) && is_bound(&store) =>
+        {
+            cause.with_fix(Fix::outside(format!(
+                "one node must reach both the files and their store: if the claim '{files}' has no files that you need, \
+                 delete it and its pods while a Restore names the store in `from.volume`; if the claim '{store}' has no \
+                 backups that you need, delete it and its pod, or use a bucket"
+            )))
+        }
+        _ => cause,
+    }
+}
+
 impl<'a> Backups<'a> {
     pub(crate) fn server(self) -> Server<'a> {
         Server {
@@ -150,23 +173,10 @@ impl<'a> Backups<'a> {
     /// Gives the fix for a store in another zone than its files, and for a claim that waits with another class than the
     /// spec has by now.
     fn explain(self, cause: RootCause) -> RootCause {
-        let is_bound = |name: &str| {
-            self.observed
-                .claim(name)
-                .is_some_and(|claim| !is_waiting(claim))
+        let cause = match self.agent {
+            Agent::Volume => explain_zones(cause, self.name, self.claim_name(), self.observed),
+            Agent::Postgres | Agent::MongoDb => cause,
         };
-        // The server of a shared volume mounts the files too, and its store may be left from an earlier volume.
-        if let Some(store) = self.claim_name().filter(|store| is_bound(&store.name))
-            && cause.reason == Reason::VolumePending
-            && self.agent == Agent::Volume
-            && is_bound(self.name)
-        {
-            return cause.with_fix(Fix::outside(format!(
-                "one node must reach both the files and their store: use a bucket, or give the backups in the claim \
-                 '{}' up by deleting it and its pod",
-                store.name
-            )));
-        }
         let stale = self.claim_name().and_then(|ObjectName { name, .. }| {
             let claim = self
                 .observed

@@ -52,14 +52,16 @@ pub(super) fn advance(view: &View<'_>) -> (Option<RestoreRecord>, Option<CatchUp
             record.result = Some(restores::HAS_RUN.to_owned());
             (Some(record), None)
         }
-        Some(false) if may_begin && !is_old_data_searched(view, restore) => (Some(record), None),
+        Some(false) if may_begin && !awaits_node_with_old_data(view, restore) => {
+            (Some(record), None)
+        }
         Some(false) | None => (last.clone(), wait),
     }
 }
 
 /// Whether an undo waits until the status names the node with its old data, as after the database was applied again.
 /// It goes on and fails when all nodes run, and none has that data.
-fn is_old_data_searched(view: &View<'_>, restore: &Restore) -> bool {
+fn awaits_node_with_old_data(view: &View<'_>, restore: &Restore) -> bool {
     let Some(name) = old_data_of(restore) else {
         return false;
     };

@@ -28,11 +28,14 @@ pub(super) fn moves_between(handover: &Handover<'_>, old: &Object, new: &Object)
     })
 }
 
-/// Whether a host name that has left the spec still leads to this component.
-pub(super) fn has_removed_name(handover: &Handover<'_>, component: &ObjectName) -> bool {
+/// The components to which a host name still leads that has left the spec.
+pub(super) fn behind_removed_names(handover: &Handover<'_>) -> Vec<String> {
     let removed = host_names::removed(&handover.platform.spec, handover.observed);
-    let mut aliases = removed.iter().filter_map(|alias| handover.live(alias));
-    aliases.any(|alias| host_names::target_of(alias) == Some(&component.name))
+    let aliases = removed.iter().filter_map(|alias| handover.live(alias));
+    aliases
+        .filter_map(host_names::target_of)
+        .map(str::to_owned)
+        .collect()
 }
 
 fn declared_target(handover: &Handover<'_>, host: &HostName) -> ObjectName {
