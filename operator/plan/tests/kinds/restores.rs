@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::batch::v1::JobCondition;
 use orlop_contract::{
-    backup::{BackupInfo, Space, StoreProblem, StoreStatus, restore_key},
+    backup::{Answer, BackupInfo, Recovery, Space, StoreProblem, StoreStatus, restore_key},
     postgres::{NodeState, Role},
 };
 use orlop_crds::{
@@ -160,6 +160,38 @@ fn data_from_another_store_waits_for_the_own_store_and_gets_a_later_timeline() {
     let job = children.find(|child| matches!(child, Object::Job(_)));
     let job = job.unwrap().to_value().unwrap().to_string();
     assert!(job.contains(r#"lastTimeline\":5"#), "{job}");
+}
+
+#[test]
+fn a_restore_is_not_accepted_from_a_server_that_keeps_the_store_of_another_database_closed() {
+    let mut restore = Simulation::<Restore>::of("harbour", "back", &json!({"database": "hold"}));
+    let database = Nodes::settled(&json!({"postgres": {}, "backup": {}}));
+    restore.observed.referenced = vec![database.simulation.tier.into()];
+    for (problem, phase) in [
+        (StoreProblem::OtherTier("earlier/hold".to_owned()), None),
+        (StoreProblem::EarlierDatabase, Some("Accepted")),
+    ] {
+        let reading = AgentsReading {
+            store: Some(StoreStatus {
+                problem: Some(problem),
+                ..StoreStatus::default()
+            }),
+            answer: Some(Answer::Found(Recovery::default())),
+            ..AgentsReading::default()
+        };
+        restore.observed.snapshots.agents = Some(answer(reading, restore.now));
+        let message = restore.next_ready().1;
+        assert_eq!(
+            json!(restore.plan().status.phase),
+            json!(phase),
+            "{message}"
+        );
+        assert_eq!(
+            message.contains("`from.store`"),
+            phase.is_none(),
+            "{message}"
+        );
+    }
 }
 
 #[test]

@@ -77,12 +77,17 @@ async fn own_address() -> Result<IpAddr> {
     Ok(address.context("its name has none")?.ip())
 }
 
-/// Starts only when the store is known not to belong to another database. A copy of a database
-/// has the same identifier, so pgBackRest would accept its log.
 async fn serve_files(server: &Server<Store>) -> Result<Infallible> {
-    let is_usable = |status: &StoreStatus| status.is_read && status.problem.is_none();
-    server.status.subscribe().wait_for(is_usable).await?;
+    server.status.subscribe().wait_for(may_serve).await?;
     programs::keep_running(pgbackrest::server()).await
+}
+
+/// Whether the store is known not to belong to another DatabaseTier. That may be the original of this database, with
+/// the same identifier, so pgBackRest would accept the log of both.
+///
+/// An earlier database of this name has another identifier, and a Restore needs its files.
+fn may_serve(status: &StoreStatus) -> bool {
+    status.is_read && matches!(status.problem, None | Some(StoreProblem::EarlierDatabase))
 }
 
 impl Engine for Store {
@@ -174,4 +179,25 @@ async fn primary(protected: &Protected) -> Option<NodeState> {
     let failed = |error: &_| tracing::debug!(error = format!("{error:#}"), "no primary answers");
     let NodeStatus { state, .. } = status.inspect_err(failed).ok()?;
     (state.role == Role::Primary && state.has_archive).then_some(state)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_backups_of_an_earlier_database_are_served_also_if_that_is_known_from_the_start() {
+        for (problem, is_served) in [
+            (StoreProblem::EarlierDatabase, true),
+            (StoreProblem::OtherTier("shop/original".to_owned()), false),
+            (StoreProblem::Unreadable("no route".to_owned()), false),
+        ] {
+            let status = StoreStatus {
+                is_read: true,
+                problem: Some(problem),
+                ..StoreStatus::default()
+            };
+            assert_eq!(may_serve(&status), is_served, "{status:?}");
+        }
+    }
 }

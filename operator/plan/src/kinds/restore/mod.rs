@@ -9,9 +9,9 @@ mod origin;
 mod validate;
 
 use jiff::Timestamp;
-use orlop_contract::backup::{Answer, Recovery, Target};
+use orlop_contract::backup::{Answer, Recovery, StoreProblem, Target};
 use orlop_crds::{
-    CommonStatus as _, Reason, Restore, RestoreStatus, RootCause,
+    CommonStatus as _, Fix, Reason, Restore, RestoreStatus, RootCause,
     database_tier::RestoreStep,
     restore::{RestorePhase, RestoreRoute},
 };
@@ -163,10 +163,14 @@ fn search(restore: &ValidatedRestore, observed: &Observed, now: Timestamp) -> Ne
         .agents
         .as_ref()
         .and_then(|it| it.recent(now));
-    if let Some(problem) = reading.and_then(|it| it.store.as_ref()?.problem.as_ref())
-        && problem.is_unreadable()
-    {
-        return Err(server.problem(problem));
+    match reading.and_then(|reading| reading.store.as_ref()?.problem.as_ref()) {
+        Some(problem) if problem.is_unreadable() => return Err(server.problem(problem)),
+        // Such a server finds the target, but gives no files to the Job, which would fail after the nodes have stopped.
+        Some(problem @ StoreProblem::OtherTier(_)) if server.agent == Agent::Postgres => {
+            let fix = "delete this Restore, and create one that names the bucket and its path in `from.store`";
+            return Err(server.problem(problem).with_fix(Fix::outside(fix)));
+        }
+        _ => (),
     }
     let waiting = |reason, message: &str| Err(server.cause(reason, message.to_owned()));
     match reading.and_then(|reading| reading.answer.clone()) {
