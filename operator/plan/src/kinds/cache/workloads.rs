@@ -59,7 +59,7 @@ pub(super) fn claims(cache: &ValidatedCache, observed: &Observed) -> Vec<ObjectN
     let pods = pods(cache, observed);
     let mut claims = BTreeSet::new();
     let shrinks = pods.len() > cache.shape.size.positions().count();
-    if cache.formation.is_none() || shrinks || cache.is_replicated() && cache.lacks_copies {
+    if cache.formation.is_none() || shrinks || cache.lacks_copies {
         claims.extend(pods.iter().map(|pod| Volumes::claim_of(pod)));
     }
     claims.extend(cache.volumes.claims(pods, observed));

@@ -4,7 +4,7 @@ use orlop_crds::Reason;
 use orlop_plan::{Object, Write, labels::EMPTIED};
 use serde_json::{Value, json};
 
-use super::{Simulation, access::cache, updated};
+use super::{Simulation, access::cache, complete, updated};
 
 #[test]
 fn new_nodes_start_in_their_order_and_are_deleted_after_they_have_left_the_record() {
@@ -119,6 +119,22 @@ fn a_cache_that_is_applied_again_starts_each_replica_that_it_had_last() {
         expected.retain(|name| starts || name.ends_with("-0"));
         assert_eq!(simulation.stateful_sets(), expected, "{kept}");
     }
+}
+
+#[test]
+fn the_claim_of_a_replica_that_has_returned_loses_its_mark_when_it_has_the_present_keys() {
+    let mut simulation = Simulation::complete();
+    simulation.claims = vec![claim("2-1", true)];
+    simulation.tier.status.as_mut().unwrap().nodes[5].ready = false;
+    let mut reading = complete();
+    reading.nodes.remove("cache-2-1-0");
+    simulation.answers(reading);
+    assert_eq!(marks(&mut simulation), []);
+    simulation.answers(complete());
+    assert_eq!(
+        marks(&mut simulation),
+        [("data-cache-2-1-0".to_owned(), false)]
+    );
 }
 
 #[test]
