@@ -11158,8 +11158,8 @@ spec:
                       properties:
                         neededBy:
                           description: >-
-                            Objects with a revision or a run that still mounts the volume, for example
-                            after `orlop release undo`.
+                            Components, jobs or pods that still mount the volume, for example after `orlop
+                            release undo`.
                           items:
                             type: string
                           type: array

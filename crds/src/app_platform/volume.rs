@@ -97,16 +97,6 @@ pub struct VolumeStatus {
     pub removal: Option<VolumeRemoval>,
 }
 
-impl VolumeStatus {
-    /// Whether `removal` has a request, and nothing is known that prevents the backup.
-    #[must_use]
-    pub fn awaits_backup_after_removal(&self) -> bool {
-        let (removal, cause) = (self.removal.as_ref(), self.protection_cause.as_ref());
-        removal.is_some_and(|removal| removal.request.is_some())
-            && cause.is_none_or(|cause| cause.reason.is_transient())
-    }
-}
-
 /// Settings of the backup server of a shared volume.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -136,7 +126,7 @@ fn unchecked_objects(generator: &mut SchemaGenerator) -> Schema {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct VolumeRemoval {
-    /// Objects with a revision or a run that still mounts the volume, for example after `orlop release undo`.
+    /// Components, jobs or pods that still mount the volume, for example after `orlop release undo`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub needed_by: Vec<String>,
     /// Identifier of a backup that is not complete yet. One is made at the removal, and one when `neededBy` ends.

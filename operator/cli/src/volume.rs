@@ -2,7 +2,7 @@
 
 use orlop_crds::{
     AppPlatform,
-    app_platform::{SharedVolume, VolumeRemoval, VolumeStatus},
+    app_platform::{SharedVolume, VolumeStatus},
 };
 
 use crate::{
@@ -97,12 +97,8 @@ impl Volume {
         found.retain(|volume| match &wanted {
             Some(name) if [&volume.claim, &volume.declared.name].contains(&name) => true,
             Some(name) if *name != volume.application => false,
-            // A removed volume whose backups have ended is found only by its own name.
-            _ => volume
-                .status
-                .removal
-                .as_ref()
-                .is_none_or(VolumeRemoval::has_server),
+            // Such a volume is found only by its own name.
+            _ => !volume.has_ended_backups(),
         });
         let name = name.map(|name| format!(" '{name}'")).unwrap_or_default();
         anyhow::ensure!(
@@ -111,6 +107,12 @@ impl Volume {
             cluster.namespace()
         );
         Ok(found)
+    }
+
+    /// Whether it has left the spec, and no longer has a backup server.
+    pub(crate) fn has_ended_backups(&self) -> bool {
+        let removal = self.status.removal.as_ref();
+        removal.is_some_and(|removal| !removal.has_server())
     }
 
     pub(crate) fn command(&self, verb: &str) -> String {
@@ -148,9 +150,9 @@ impl Volume {
         }
         let protected = match (&self.declared.backup, protection_cause, backup) {
             (None, ..) => "False: the volume has no `backup`".to_owned(),
+            _ if self.has_ended_backups() => "Unknown: its store is no longer read".to_owned(),
             (_, Some(cause), _) => format!("False, {}: {cause}", cause.reason.as_str()),
             (_, None, Some(_)) => "True".to_owned(),
-            (_, None, None) if removal.is_some() => "False: it has no backup".to_owned(),
             (_, None, None) => "the operator has not reported yet".to_owned(),
         };
         facts.push(("protected", protected));

@@ -318,6 +318,16 @@ mod tests {
     }
 
     #[test]
+    fn what_a_program_writes_while_a_backup_is_unpacked_is_among_the_replaced_files() {
+        let volume = volume("meanwhile", "dir/a=1 .orlop/partial/r/dir/a=0");
+        fs::write(volume.0.join("dir/b"), "2").unwrap();
+        volume.exchange(&volume.own("partial/r"), "r").unwrap();
+        assert_eq!(files_of(&volume), "dir/a=0");
+        assert_eq!(files_of(&Volume(volume.own("old/r"))), "dir/a=1 dir/b=2");
+        remove(&volume.0).unwrap();
+    }
+
+    #[test]
     fn a_file_that_a_program_creates_during_an_exchange_is_kept() {
         let volume = volume("conflict", ".orlop/old/r/a=1 .orlop/coming/r/a=2 a=3");
         volume.finish_exchange().unwrap();

@@ -30,6 +30,12 @@ pub(crate) async fn run(args: &Args, sort: Sort, cluster: &Cluster) -> Result<()
             database.spec.backup.is_some(),
             forward::selector(Kind::DatabaseTier, database.name(), role),
         ),
+        Subject::Volume(volume) if volume.has_ended_backups() => {
+            return Err(Failure::Unfit(format!(
+                "{} has left the spec, and its backups have ended: add it to `volumes` again",
+                subject.title()
+            )));
+        }
         Subject::Volume(volume) => {
             let of_application = forward::selector(Kind::AppPlatform, &volume.application, role);
             (

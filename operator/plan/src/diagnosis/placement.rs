@@ -7,7 +7,10 @@ use k8s_openapi::api::core::v1::Pod;
 use orlop_crds::{Fix, Reason};
 
 use super::{Cause, KUBELET_IS_BEHIND, quoted};
-use crate::{Observed, kube::pod_status::pod_condition};
+use crate::{
+    Observed,
+    kube::{labels, metadata::label, pod_status::pod_condition},
+};
 
 /// A claim has no volume yet.
 const UNBOUND: [&str; 2] = ["unbound immediate", "persistent volumes to bind"];
@@ -43,8 +46,14 @@ pub(super) fn unschedulable(pod: &Pod) -> Option<Cause> {
             Reason::VolumePending,
             format!("no node has the volume: {detail}"),
         );
+        // A StatefulSet creates the claims of its pods again, but nothing does for a revision that has been undone.
+        let is_program = label(&pod.metadata, labels::REVISION).is_some();
         return Some(if says(&UNBOUND) {
             cause
+        } else if is_program && says(&["\" not found"]) {
+            cause.with_fix(Fix::outside(
+                "create that claim, or release a revision that does not mount it",
+            ))
         } else {
             without_field(cause)
         });

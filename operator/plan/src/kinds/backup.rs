@@ -128,7 +128,7 @@ impl ValidatedBackup {
             if volume.is_at_rest() {
                 let detail =
                     format!("the volume '{name}' has left the spec, and its backups have ended");
-                return Err(missing(detail));
+                return Err(missing(detail).with_fix(Fix::outside("add it to `volumes` again")));
             }
             let ValidatedVolume {
                 backup, recorded, ..

@@ -184,6 +184,36 @@ fn a_removed_volume_has_its_server_while_a_revision_mounts_it_and_until_its_last
     }
 }
 
+/// The last pod of a component that was deleted.
+fn with_ending_pod(observed: &mut Observed) {
+    let volume = json!({"name": "shared-1", "persistentVolumeClaim": {"claimName": "shop.more"}});
+    let pod = json!({"metadata": {"name": "old"}, "spec": {"containers": [], "volumes": [volume]}});
+    observed.pods_with_claims = from_value(json!([pod])).unwrap();
+}
+
+#[test]
+fn the_last_backup_follows_the_last_pod_also_if_the_claim_is_deleted_meanwhile() {
+    let (mut shop, mut observed) = after_removal();
+    with_ending_pod(&mut observed);
+    make_requested_backup(&mut shop, &mut observed);
+    let metadata = &mut observed.claims[0].metadata;
+    metadata.deletion_timestamp = metadata.creation_timestamp.clone();
+    assert!(has_server(&mut shop, &observed));
+    let cause = shop
+        .status
+        .clone()
+        .unwrap()
+        .volumes
+        .remove(1)
+        .protection_cause
+        .unwrap();
+    assert!(cause.detail.contains("is being deleted"), "{cause}");
+
+    observed.pods_with_claims.clear();
+    make_requested_backup(&mut shop, &mut observed);
+    assert!(!has_server(&mut shop, &observed));
+}
+
 #[test]
 fn a_last_backup_that_cannot_be_made_is_reported_until_the_claim_is_deleted() {
     let (mut shop, mut observed) = after_removal();
@@ -217,25 +247,34 @@ fn a_last_backup_that_cannot_be_made_is_reported_until_the_claim_is_deleted() {
 #[test]
 fn a_restore_from_a_volume_that_was_just_removed_waits_for_its_backup() {
     let (mut shop, mut observed) = after_removal();
-    let back: Restore = from_value(json!({
-        "metadata": {"name": "back", "namespace": "test", "uid": "uid-3", "generation": 1},
-        "spec": {"volume": "shop.files", "from": {"volume": "shop.more"}},
-    }))
-    .unwrap();
-    let starts = |shop: &AppPlatform| {
-        let observed = Observed {
-            referenced: vec![shop.clone().into()],
-            ..with_claim("shop-more-files-backup", "store")
-        };
-        !plan(&back, &observed, &settings(), Timestamp::UNIX_EPOCH)
-            .writes
-            .is_empty()
-    };
+    let starts = |shop: &AppPlatform| search_starts(shop, ("more", "files"));
     assert!(!starts(&shop));
     has_server(&mut shop, &observed);
     assert!(!starts(&shop));
+    let mut failing = shop.clone();
+    let cause =
+        json!({"reason": "BackupFailed", "component": "", "object": "", "detail": "", "fix": ""});
+    failing.status.as_mut().unwrap().volumes[1].protection_cause = from_value(cause).unwrap();
+    assert!(!starts(&failing));
     make_requested_backup(&mut shop, &mut observed);
     assert!(starts(&shop));
+    // This one belongs to a change that takes the old name back, and that has not arrived yet.
+    assert!(!search_starts(&shop, ("files", "more")));
+}
+
+/// Whether a new Restore between two volumes of the application starts its first Job.
+fn search_starts(shop: &AppPlatform, (from, to): (&str, &str)) -> bool {
+    let back: Restore = from_value(json!({
+        "metadata": {"name": "back", "namespace": "test", "uid": "uid-3", "generation": 1},
+        "spec": {"volume": format!("shop.{to}"), "from": {"volume": format!("shop.{from}")}},
+    }))
+    .unwrap();
+    let observed = Observed {
+        referenced: vec![shop.clone().into()],
+        ..with_claim(&format!("shop-{from}-files-backup"), "store")
+    };
+    let planned = plan(&back, &observed, &settings(), Timestamp::UNIX_EPOCH);
+    !planned.writes.is_empty()
 }
 
 #[test]

@@ -84,8 +84,10 @@ impl Reconcile for AppPlatform {
     fn needs(platform: &ValidatedPlatform, observed: &Observed) -> Needs {
         let mut jobs = observed.jobs();
         let job_waits = jobs.any(|job| job::is_suspended(job) && !job::is_finished(job));
+        let mut removed = platform.removed_volumes.iter();
         Needs {
-            pods_with_claims: job_waits && !observed.claims.is_empty(),
+            pods_with_claims: job_waits && !observed.claims.is_empty()
+                || removed.any(|volume| volume.needs_pods(observed)),
             sources: Sources {
                 denied_port: flows::scope(platform)
                     .and_then(|it| enforcement::source(it, observed)),

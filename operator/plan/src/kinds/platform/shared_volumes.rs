@@ -9,7 +9,7 @@ use orlop_crds::{
 use super::validate::ValidatedPlatform;
 use crate::{
     AgentsSource, Invalid, Kind, Object, ObjectName, Observed, Report,
-    engine::{DEADLINE, soon},
+    engine::DEADLINE,
     kinds::{
         database::backup::restores,
         volume::{ValidatedVolume, mounts},
@@ -193,12 +193,7 @@ impl<'a> Volumes<'a> {
             if let Some(volume) = running {
                 conditions.extend(volume.report_backups(&mut status, self.observed, now));
                 remarks += &removal_remark(&status);
-                // The next pass sends a recorded request, or deletes the server after its last backup.
-                let next_pass = status.awaits_backup_after_removal().then(|| soon(now));
-                report.wake_at = report.wake_at.into_iter().chain(next_pass).min();
-                report
-                    .actions
-                    .extend(volume.follow_request(&mut status, self.observed, now));
+                volume.report_removal(&mut status, report, self.observed, now);
             }
             report.status.volumes.push(status);
         }

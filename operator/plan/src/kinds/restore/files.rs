@@ -250,17 +250,8 @@ fn new_job(
         return Err(restore.without_store(format!("no claim with backups of '{volume}' exists")));
     }
     let is_search = restore.recorded.phase.is_none();
-    // The newest files of a volume that was just renamed are about to reach its store.
-    let is_outdated = |source: &&Source| {
-        source.target == Target::Latest
-            && source.volume != restore.subject
-            && ValidatedVolume::find(&source.volume, &restore.settings, observed)
-                .is_ok_and(|volume| volume.awaits_last_backup())
-    };
-    if let Some(Source { volume, .. }) = source.filter(is_outdated) {
-        let detail =
-            format!("the removed volume '{volume}' is getting a backup of its present files");
-        return Err(owner.cause(Reason::Progressing, detail));
+    if let Some(cause) = wait_for_removed_volume(restore, &volume, source, observed) {
+        return Err(cause);
     }
     let work = match (server.as_ref().zip(source), &restore.from.old_data) {
         (Some((server, source)), _) => {
@@ -288,6 +279,53 @@ fn new_job(
         spec: Some(job::unlimited(template, restores::ATTEMPTS)),
         status: None,
     })
+}
+
+/// Why a Restore waits, if its `volume` or its source has left the spec. A rename and its Restore are often applied
+/// together, and reach the operator in any order.
+fn wait_for_removed_volume(
+    restore: &ValidatedRestore,
+    volume: &ValidatedVolume,
+    source: Option<&Source>,
+    observed: &Observed,
+) -> Option<RootCause> {
+    let (owner, name) = (&restore.identity, &volume.name);
+    let is_search = restore.recorded.phase.is_none();
+    let other = source.filter(|source| is_search && source.volume != *name);
+    // Its store would not get the new files, or its name is about to be taken back.
+    if is_open(restore) && volume.is_at_rest() || volume.is_removed && other.is_some() {
+        let cause = owner.cause(
+            Reason::DependencyMissing,
+            format!("the volume '{name}' has left the spec"),
+        );
+        return Some(cause.with_fix(Fix::outside("add it to `volumes` again")));
+    }
+    let other = other.filter(|source| source.target == Target::Latest)?;
+    let other = ValidatedVolume::find(&other.volume, &restore.settings, observed).ok();
+    let ValidatedVolume { name, recorded, .. } =
+        other.filter(ValidatedVolume::awaits_last_backup)?;
+    Some(
+        match recorded
+            .protection_cause
+            .filter(|cause| !cause.reason.is_transient())
+        {
+            None => owner.cause(
+                Reason::Progressing,
+                format!("the removed volume '{name}' is getting a backup of its present files"),
+            ),
+            Some(RootCause { detail, fix, .. }) => {
+                let detail = format!(
+                    "the removed volume '{name}' has no backup of its present files: {detail}"
+                );
+                let fix = format!(
+                    "for an older backup, replace this Restore by one with `to.time`; otherwise {fix}"
+                );
+                owner
+                    .cause(Reason::BackupFailed, detail)
+                    .with_fix(Fix::outside(fix))
+            }
+        },
+    )
 }
 
 /// `None` if the Job has ended without an answer.

@@ -164,7 +164,7 @@ impl Reconcile for AppService {
             migrated_generation: has_migrated.then_some(service.generation),
             flows: flows::running(service, &decision.record, observed),
             kept_for_assets: kept,
-            ..view.status(recorded)
+            ..view.status()
         };
         let readiness = view.readiness(awaited.as_deref());
         let wakes = [

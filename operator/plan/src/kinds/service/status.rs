@@ -97,16 +97,13 @@ impl<'a> View<'a> {
         }
     }
 
-    pub(super) fn status(&self, recorded: Option<&AppServiceStatus>) -> AppServiceStatus {
+    pub(super) fn status(&self) -> AppServiceStatus {
         let service = self.service;
         let selector = build::selector(&service.name, &self.decision.select);
         let Size { replicas, ready } = self.active_size;
         AppServiceStatus {
             record: self.record(),
-            shared_claims: shared::mounted(
-                recorded.map(|status| &*status.shared_claims),
-                self.observed,
-            ),
+            shared_claims: shared::mounted(self.observed),
             replicas: Some(replicas),
             ready_replicas: Some(ready),
             selector: Some(labels::selector_text(&selector)),

@@ -213,10 +213,8 @@ impl ValidatedVolume {
             .old_data
             .clone_from(store.map_or(&self.recorded.old_data, |store| &store.old_data));
         if self.is_removed {
-            status.protection_cause = status
-                .protection_cause
-                .take()
-                .map(|cause| self.with_fix_after_removal(cause));
+            status.protection_cause =
+                self.cause_after_removal(status.protection_cause.take(), status, observed);
         }
         if let Some(uid) = self
             .recorded

@@ -250,7 +250,7 @@ impl ValidatedVolume {
         loss.into_iter().chain(one_node).collect()
     }
 
-    fn deleted(&self, live: &PersistentVolumeClaim) -> RootCause {
+    pub(super) fn deleted(&self, live: &PersistentVolumeClaim) -> RootCause {
         let volume = live
             .spec
             .as_ref()

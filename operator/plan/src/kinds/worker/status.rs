@@ -69,10 +69,7 @@ impl View<'_> {
         let selector = |active: Revision| labels::selector_text(&build::selector(pool, &active));
         WorkerPoolStatus {
             record: messages::with_messages(self.record.clone(), self.policy),
-            shared_claims: shared::mounted(
-                recorded.map(|status| &*status.shared_claims),
-                self.observed,
-            ),
+            shared_claims: shared::mounted(self.observed),
             scaling: Some(self.decision.record.clone()),
             replicas: Some(counts.replicas),
             ready_replicas: Some(counts.ready),

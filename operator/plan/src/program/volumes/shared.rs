@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::{
     api::core::v1::{
-        PersistentVolumeClaimVolumeSource, Pod, PodAffinity, PodAffinityTerm, PodTemplateSpec,
+        PersistentVolumeClaimVolumeSource, PodAffinity, PodAffinityTerm, PodSpec, PodTemplateSpec,
         Volume,
     },
     apimachinery::pkg::apis::meta::v1::LabelSelector,
@@ -17,7 +17,7 @@ use orlop_crds::pod as spec;
 use super::exclusive::has_one_writer;
 use crate::{
     Observed,
-    kube::{labels, metadata::label, pod_status, stable::fingerprint},
+    kube::{labels, stable::fingerprint},
 };
 
 /// Beginning of the names of a pod's shared volumes.
@@ -30,27 +30,20 @@ pub(crate) fn claims(declared: &[spec::Volume]) -> BTreeSet<&str> {
         .collect()
 }
 
-/// The claims that the Deployments of a program mount, for its status.
-///
-/// The pods of a deleted Deployment may work on until their time to stop ends, and the operator does not keep the
-/// volumes of pods. So the `recorded` claims stay as long as there is such a pod.
-pub(crate) fn mounted(recorded: Option<&[String]>, observed: &Observed) -> Vec<String> {
-    let pods = observed
-        .deployments()
-        .filter_map(|deployment| deployment.spec.as_ref()?.template.spec.as_ref());
-    let present = pods
-        .flat_map(|pod| pod.volumes.iter().flatten())
+/// The claims of the shared volumes of a pod.
+pub(crate) fn claims_of(pod: &PodSpec) -> impl Iterator<Item = &String> {
+    let volumes = pod.volumes.iter().flatten();
+    volumes
         .filter(|volume| volume.name.starts_with(PREFIX))
-        .filter_map(|volume| Some(&volume.persistent_volume_claim.as_ref()?.claim_name));
-    let is_left = |pod: &Pod| {
-        let revision = label(&pod.metadata, labels::REVISION);
-        let mut deployments = observed.deployments();
-        !pod_status::has_ended(pod)
-            && deployments
-                .all(|deployment| label(&deployment.metadata, labels::REVISION) != revision)
-    };
-    let earlier = recorded.filter(|claims| !claims.is_empty() && observed.pods.iter().any(is_left));
-    let all: BTreeSet<_> = present.chain(earlier.unwrap_or_default()).collect();
+        .filter_map(|volume| Some(&volume.persistent_volume_claim.as_ref()?.claim_name))
+}
+
+/// The claims that the revisions of a program mount, for its status.
+pub(crate) fn mounted(observed: &Observed) -> Vec<String> {
+    let deployments = observed.deployments();
+    let pods =
+        deployments.filter_map(|deployment| deployment.spec.as_ref()?.template.spec.as_ref());
+    let all: BTreeSet<_> = pods.flat_map(claims_of).collect();
     all.into_iter().cloned().collect()
 }
 
