@@ -300,6 +300,23 @@ fn the_keys_of_a_removed_replica_do_not_return_to_a_cache_that_was_emptied_since
 }
 
 #[test]
+fn of_nodes_that_refuse_the_password_the_primary_restarts_last() {
+    let run = Run::start(2);
+    let (mut shape, mut reading) = (run.world.shape.clone(), run.world.read());
+    for node in reading.nodes.values_mut() {
+        node.state = orlop_plan::cache::reading::State::Refused;
+    }
+    shape.restarts.outdated = reading.nodes.keys().cloned().collect();
+    let mut order = Vec::new();
+    while let Some(pod) = step(&shape, &reading, run.formation.as_ref()).restart {
+        assert!(shape.restarts.outdated.remove(&pod));
+        order.push(pod);
+    }
+    assert_eq!(run.primary(), 0);
+    assert_eq!(order, ["cache-0-1-0", "cache-0-2-0", "cache-0-0-0"]);
+}
+
+#[test]
 fn a_requested_failover_happens_once() {
     let mut run = Run::start(1);
     let epoch = match &run.world.read().nodes["cache-0-0-0"].state {

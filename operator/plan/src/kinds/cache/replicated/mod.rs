@@ -69,9 +69,12 @@ fn primary<'g, 'a>(group: &'g Group<'a>) -> Result<&'g LiveNode<'a>, Pending> {
     // Nodes that refuse the password are restarted first. Without them the state is incomplete.
     if let Some(cause @ CacheCause::PasswordRefused(_)) = group.absence(group.size) {
         let restarts = &group.shape.restarts;
+        // The last known primary comes last. Otherwise the Sentinels, which still have the old password, would promote
+        // a replica unnoticed, and its writes would be replaced when the operator promotes the last known one again.
         let restart = restarts
             .outdated
-            .first()
+            .iter()
+            .min_by_key(|pod| group.was_primary(pod))
             .filter(|_| !restarts.is_running)
             .cloned();
         return Err(Pending {
