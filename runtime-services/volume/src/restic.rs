@@ -1,6 +1,7 @@
 //! Runs restic. Its exit codes and its JSON are described in its manual, under "Scripting".
 
 use std::{
+    fs,
     path::{Path, PathBuf},
     process::Stdio,
     time::Duration,
@@ -22,7 +23,7 @@ use tokio::{
     time::timeout,
 };
 
-use crate::{owners, snapshot::Snapshot};
+use crate::{owners, snapshot::Snapshot, volume};
 
 /// Exit code after a backup that lacks some files.
 const INCOMPLETE: i32 = 3;
@@ -75,13 +76,21 @@ impl Restic {
         Ok(Some(all))
     }
 
+    /// The next agent may have another user, and may replace this one at any moment. restic gives new files the rights
+    /// of the existing ones. So a store on a volume gets its name only when the group of that volume can use it.
     pub(crate) async fn create_store(&self) -> Result<()> {
-        self.run(&["init"]).await?;
-        // restic gives new files the rights of the existing ones, and the next agent may have another user.
-        self.0
-            .s3
-            .as_ref()
-            .map_or_else(|| owners::share_with_group(&local_store()), |_| Ok(()))
+        if self.0.s3.is_some() {
+            return self.run(&["init"]).await;
+        }
+        // An agent cannot delete what one with another user has left.
+        let new = local_store().with_extension(format!("new-{}", owners::me()));
+        volume::remove(&new)?;
+        let mut command = self.command(&["init"])?;
+        // Of two such flags, the last one counts.
+        command.arg("--repo").arg(&new);
+        Run::of(command).await?.check()?;
+        owners::share_with_group(&new)?;
+        fs::rename(&new, local_store()).with_context(|| files::failed("move", &new))
     }
 
     pub(crate) async fn back_up(
