@@ -278,15 +278,16 @@ impl<'a> Pool<'a> {
             Ok(())
         })
         .await?;
-        if self.library == "RQ" {
-            self.requeue_stranded_jobs(old.len()).await?;
-        }
         // A worker of Celery that stops right after it has begun a task can put that task back, and still finish it.
         // It does so on a plain Redis too, and the guide names this limit.
         let may_repeat = self.library == "Celery";
         let repeated_max = if may_repeat { old.len() as u64 } else { 0 };
         // These become due after the old workers have ended, so the new ones must move them into the queue.
         self.add(880..900, millis, 5).await?;
+        if self.library == "RQ" {
+            // Orlop may replace one further worker, to get a scheduler for these jobs.
+            self.requeue_stranded_jobs(900, old.len() + 1).await?;
+        }
         let repeated = self.have_run(900, repeated_max).await?;
         if may_repeat {
             figure("job-queues.celery.repeated-in-release", repeated, "jobs");
@@ -334,7 +335,13 @@ impl<'a> Pool<'a> {
 
     /// A worker of RQ that is stopped right after it has taken a job leaves that job in RQ's list of taken ones, under
     /// any orchestrator. The guide names this limit. A job that is missing in another way still fails the test.
-    async fn requeue_stranded_jobs(&self, stopped_workers: usize) -> Result<()> {
+    async fn requeue_stranded_jobs(&self, jobs: u64, stopped_workers: usize) -> Result<()> {
+        eventually(IDLE_WITHIN, "only stranded jobs are left", async || {
+            let report = self.ledger.report().await?;
+            ensure!(report.done + stopped_workers as u64 >= jobs, "{report:?}");
+            Ok(())
+        })
+        .await?;
         let stranded = self.console(&["stranded"]).await?.lines().count();
         figure("job-queues.rq.stranded-in-release", stranded, "jobs");
         ensure!(stranded <= stopped_workers, "{stranded} jobs were left");
