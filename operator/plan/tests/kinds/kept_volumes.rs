@@ -215,3 +215,27 @@ fn a_standby_that_may_lack_the_last_writes_of_a_lost_primary_is_not_waited_for()
         assert_eq!(found, reason, "{message}");
     }
 }
+
+#[test]
+fn a_volume_that_is_lost_before_patroni_has_recorded_a_primary_is_not_waited_for() {
+    for (identifier, reason) in [
+        (None, Reason::Starting),
+        (Some("7727"), Reason::DataConflict),
+    ] {
+        let mut nodes = Nodes::new(&json!({"postgres": {"standbys": 1}}));
+        nodes.unready = vec![0];
+        nodes.settle();
+        nodes.annotate("config", "initialize", identifier.map(str::to_owned));
+        let empty = NodeState {
+            is_empty: true,
+            ..NodeState::default()
+        };
+        let reading = AgentsReading {
+            nodes: [(0, empty)].into(),
+            ..AgentsReading::default()
+        };
+        nodes.simulation.observed.snapshots.agents = Some(answer(reading, nodes.simulation.now));
+        let (found, message) = nodes.simulation.next_ready();
+        assert_eq!(found, reason, "{message}");
+    }
+}

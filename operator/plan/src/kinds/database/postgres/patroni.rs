@@ -42,6 +42,8 @@ pub(super) struct State {
     pub(super) since: Option<String>,
     /// The last primary. `None` until one has run with Patroni.
     pub(super) writer: Option<u8>,
+    /// Whether Patroni has recorded the identifier of the database. It does so some seconds before it has a writer.
+    pub(super) has_database: bool,
     /// The standbys of which one has confirmed each commit of the writer.
     pub(super) voters: Vec<u8>,
     /// The node that the operator or the user has chosen to [start first](super::first_node).
@@ -56,6 +58,7 @@ impl State {
             leader: annotation(pass, LEADER, LEADER).and_then(node),
             since: annotation(pass, LEADER, "acquireTime").map(str::to_owned),
             writer: annotation(pass, SYNC, LEADER).and_then(node),
+            has_database: annotation(pass, CONFIG, "initialize").is_some_and(|id| !id.is_empty()),
             voters: voters.split(',').filter_map(node).collect(),
             // A mistyped number must not start a new node, which would create an empty database.
             first: annotation(pass, SYNC, FIRST_NODE)

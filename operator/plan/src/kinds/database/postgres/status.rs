@@ -181,18 +181,25 @@ impl View<'_> {
     /// Patroni waits for ever for the data that its ConfigMaps describe: that of the last primary, or that of
     /// all its voters, of which any one may have confirmed the last commit.
     fn lost_volumes(&self) -> Option<RootCause> {
-        let (reading, state) = (self.reading?, self.state);
+        let (reading, state) = (
+            self.reading.filter(|_| self.layout.has_patroni)?,
+            self.state,
+        );
         let is_empty = |node: &u8| reading.nodes.get(node).is_some_and(|it| it.is_empty);
-        let writer = state.writer.filter(|_| self.layout.has_patroni)?;
+        // A new database holds the lock, and its answer may be from before its first start.
+        let has_run = state.writer.is_some() || state.has_database && state.leader.is_none();
+        let has_lost_writer = state.writer.is_some_and(|writer| {
+            is_empty(&writer) && state.leader.is_none_or(|leader| leader == writer)
+        });
         let lacks_voter = state.voters.is_empty() || state.voters.iter().any(is_empty);
         let scope = self.pass.names().scope();
         let command = format!("kubectl delete configmap,pod -l {SCOPE_LABEL}={scope}");
-        let (detail, sentence) = if self.layout.nodes.iter().all(is_empty) {
+        let (detail, sentence) = if has_run && self.layout.nodes.iter().all(is_empty) {
             (
                 "the database has run before, but all its volumes are empty",
                 format!("create a Restore, or start without data by `{command}`"),
             )
-        } else if is_empty(&writer) && lacks_voter && state.leader.is_none_or(|it| it == writer) {
+        } else if has_lost_writer && lacks_voter {
             (
                 "the volume of the primary is empty, and no other node is known to have all confirmed writes",
                 format!(
