@@ -392,7 +392,7 @@ crate::status! {
         /// Address of the edge inside the cluster.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub endpoint: Option<String>,
-        /// Components that are no longer declared, and the backup servers of removed volumes. Each is deleted when nothing needs it any more.
+        /// Components that are no longer declared. Each is deleted when nothing needs it any more.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pub retiring: Vec<RetiringComponent>,
         /// Generated secrets that have had a value. If the Secret of one is missing, it counts as lost.

@@ -10937,8 +10937,8 @@ spec:
                 type: array
               retiring:
                 description: >-
-                  Components that are no longer declared, and the backup servers of removed
-                  volumes. Each is deleted when nothing needs it any more.
+                  Components that are no longer declared. Each is deleted when nothing needs it
+                  any more.
                 items:
                   description: Component that is no longer declared, but still runs.
                   properties:
