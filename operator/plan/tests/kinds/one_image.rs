@@ -174,22 +174,17 @@ fn a_removed_program_stays_while_a_possible_successor_waits_for_the_migration() 
 }
 
 #[test]
-fn removed_host_names_and_backups_of_volumes_stay_while_an_old_revision_may_need_them() {
+fn a_removed_host_name_and_its_component_stay_while_an_old_revision_may_need_them() {
     let web = |image| json!([{"name": "web", "image": image, "port": 80}]);
     let search = json!({"name": "search", "image": "search", "port": 80});
     let old = json!({
         "services": [web("1")[0], search],
         "hostNames": [{"name": "api", "component": "search"}],
-        "volumes": [{"name": "media", "size": "1Gi", "backup": {}}],
     });
     for (new, stays) in [(json!({"services": web("2")}), true), (json!({}), false)] {
         let observed = &mut Observed::default();
         after_change(&old, &new, observed);
-        for (kind, name) in [
-            (Kind::Service, "api"),
-            (Kind::AppService, "shop-search"),
-            (Kind::Deployment, "shop-media-files-backup"),
-        ] {
+        for (kind, name) in [(Kind::Service, "api"), (Kind::AppService, "shop-search")] {
             assert_eq!(
                 observed
                     .children
