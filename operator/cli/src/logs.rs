@@ -12,7 +12,7 @@ use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, stream};
 use k8s_openapi::api::core::v1::Pod;
 use kube::{ResourceExt as _, api::LogParams};
-use orlop_crds::app_platform::SharedVolume;
+use orlop_crds::app_platform::{SharedVolume, VolumeRemoval};
 use orlop_plan::labels;
 use tokio::task::JoinSet;
 
@@ -180,11 +180,17 @@ impl Pods {
                     .iter()
                     .filter(|volume| volume.backup.is_some());
                 known.extend(protected.map(SharedVolume::backup_component));
-                let retiring = application
-                    .status
-                    .iter()
-                    .flat_map(|status| &status.retiring);
-                known.extend(retiring.map(|component| component.name.clone()));
+                // These have left the spec, and still have pods.
+                if let Some(status) = &application.status {
+                    let retiring = status.retiring.iter();
+                    known.extend(retiring.map(|component| component.name.clone()));
+                    let removed = status.volumes.iter().filter(|volume| {
+                        let removal = volume.removal.as_ref();
+                        removal.is_some_and(VolumeRemoval::has_server)
+                    });
+                    let servers = removed.filter_map(|volume| volume.server.as_ref());
+                    known.extend(servers.map(|server| server.volume.backup_component()));
+                }
                 labels::PART_OF
             }
             _ => labels::OWNER_NAME,

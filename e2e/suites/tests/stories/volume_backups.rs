@@ -92,6 +92,8 @@ async fn the_old_name_of_a_volume_has_backups_whenever_a_revision_writes_to_it()
         })
         .await?;
         volume(namespace, "backup files").await?;
+        let log = orlop(namespace, "logs app/files-files-backup").await?;
+        ensure!(log.contains("app-files-files-backup"), "{log}");
         answers(namespace, "/add/second", "first second").await?;
 
         application["spec"]["services"][0]["env"] = json!([{"name": "TRY", "value": "2"}]);

@@ -53,7 +53,7 @@ fn of_application(before: &AppPlatformSpec, after: &AppPlatformSpec) -> Vec<Stri
         format!("the secret '{new}' does not get the value of the removed '{old}': keep the old name if data is encrypted with it")
     });
     let volume = renamed(|spec| spec.volumes.iter().map(|volume| &volume.name).collect()).map(|(old, new)| {
-        format!("the volume '{new}' does not get the files of the removed '{old}', whose claim stays and gets no more backups: to restore from it, run `orlop volume backup` first")
+        format!("the volume '{new}' does not get the files of the removed '{old}', whose claim stays: with `backup`, a Restore moves them, as docs/guides/files.md shows")
     });
     let hosts = after
         .host_names
