@@ -3,6 +3,7 @@
 use std::{
     net::SocketAddr,
     sync::atomic::{AtomicU64, Ordering},
+    time::Duration,
 };
 
 use anyhow::{Result, ensure};
@@ -14,10 +15,14 @@ use orlop_suites::{
     eventually, figure, fixture, get, in_namespace, send, soak_value,
 };
 use serde_json::{Value, json};
+use tokio::time::{MissedTickBehavior, interval};
 
 const READS: &str = "ORLOP_READS";
 const CLIENTS: usize = 4;
 const READS_PER_WRITE: u64 = 10;
+/// A closed connection keeps its port for a minute, and Linux has 28,232 ports for clients. With this time between the
+/// writes of a client, all clients use at most 22,000.
+const WRITE_INTERVAL: Duration = Duration::from_millis(120);
 /// Switchovers during the first half of the reads, and kills of the primary during the second.
 const FAILOVERS: u64 = 3;
 
@@ -103,7 +108,10 @@ async fn client(edge: SocketAddr, counts: &Counts, until: &AtomicU64) -> Result<
         }
         has_failed
     };
+    let mut writes = interval(WRITE_INTERVAL);
+    writes.set_missed_tick_behavior(MissedTickBehavior::Delay);
     while counts.reads.load(Ordering::Relaxed) < until.load(Ordering::Relaxed) {
+        writes.tick().await;
         let receipt = json!({"payer": counts.reads.load(Ordering::Relaxed).to_string()});
         let request = Request::post("/api/receipts").header("content-type", "application/json");
         let created = send(edge, request.body(receipt.to_string())?).await?;
