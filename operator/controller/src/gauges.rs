@@ -132,7 +132,10 @@ struct Counts {
 
 impl Counts {
     fn of<K: Primary>(informers: &Informers) -> Self {
-        let store = informers.store::<K>();
+        let objects = informers.store::<K>().all();
+        let count = |is_counted: &dyn Fn(&K) -> bool| {
+            number(objects.iter().filter(|object| is_counted(object)).count())
+        };
         let kind = K::KIND.as_str();
         let is_in = |object: &K, phase| {
             let record = object.status().and_then(K::releases);
@@ -140,17 +143,17 @@ impl Counts {
             release.is_some_and(|release| release.phase == phase)
         };
         let in_phase = |phase: ReleasePhase| {
-            let count = store.count(|object| is_in(object, phase));
+            let count = count(&|object| is_in(object, phase));
             let phase = phase.as_str();
-            (PhaseLabels { kind, phase }, number(count))
+            (PhaseLabels { kind, phase }, count)
         };
         let has_releases = K::releases(&K::Status::default()).is_some();
         let phases = ReleasePhase::ALL.into_iter().filter(|_| has_releases);
         let is_ready = |object: &K| object.status().is_some_and(CommonStatus::is_ready);
         Self {
             kind,
-            objects: number(store.count(|_| true)),
-            ready: number(store.count(is_ready)),
+            objects: number(objects.len()),
+            ready: count(&is_ready),
             phases: phases.map(in_phase).collect(),
         }
     }

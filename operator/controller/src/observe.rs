@@ -9,7 +9,7 @@ use kube::{Client, api::ListParams};
 use orlop_crds::Restore;
 use orlop_plan::{
     Entropy, Kind, Object, ObjectName, Observed, Owner, Reconcile as _, Reconciler, Surroundings,
-    application_of,
+    application_of, pod_owners,
 };
 
 use crate::{
@@ -67,10 +67,10 @@ pub(crate) async fn observe<K: Primary>(
         endpoint_slices: of_owner(informers, &owner),
         quotas: quotas.into_iter().map(Arc::unwrap_or_clone).collect(),
         restores: restores(informers, &reader),
-        surroundings: surroundings(object, informers),
         entropy: Entropy::new(rand::random()),
         ..Observed::of_owner(children, &owner)
     };
+    add_surroundings(&mut observed, object, informers);
     observed.cluster = context.cluster.read(&observed).await?;
     for name in references {
         if let Some(object) = informers.get(name.kind, &ObjectKey::named(&name, namespace)) {
@@ -102,21 +102,37 @@ pub(crate) async fn observe<K: Primary>(
     Ok(observed)
 }
 
-fn surroundings<K: Primary>(object: &K, informers: &Informers) -> Surroundings {
-    let namespace = object.meta().namespace.as_deref().unwrap_or_default();
+fn add_surroundings<K: Primary>(observed: &mut Observed, object: &K, informers: &Informers) {
+    let ObjectKey { namespace, name } = &ObjectKey::of(object.meta());
     let application = application_of(K::KIND, object.meta());
-    let mut surroundings = Surroundings {
+    observed.surroundings = Surroundings {
         environment: informers.store().get(&ObjectKey::new(namespace, namespace)),
         application: application
             .and_then(|it| informers.store().get(&ObjectKey::new(namespace, &it))),
         ..Surroundings::default()
     };
-    if object.needs_neighbours() {
-        surroundings.neighbours = informers.neighbours(namespace);
-        surroundings.pods = informers.store().in_namespace(namespace);
-        surroundings.deployments = informers.store().in_namespace(namespace);
+    if !object.needs_neighbours() {
+        return;
     }
-    surroundings
+    observed.surroundings.neighbours = informers.neighbours(namespace);
+    let owners = if K::KIND == Kind::AppPlatform {
+        pod_owners(name, observed)
+    } else {
+        observed.surroundings.deployments = informers.store().in_namespace(namespace);
+        None
+    };
+    let pods_of = |ObjectName { kind, name }: &ObjectName| {
+        informers.store().of_owner(&Owner {
+            kind: kind.as_str(),
+            name,
+            namespace,
+            uid: "",
+        })
+    };
+    observed.surroundings.pods = match owners {
+        Some(owners) => owners.iter().flat_map(pods_of).collect(),
+        None => informers.store().in_namespace(namespace),
+    };
 }
 
 /// The Restores that this object executes.

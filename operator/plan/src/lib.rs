@@ -39,7 +39,7 @@ pub use self::{
         ProbeKill, Readiness, Reconcile, Reconciler, Refusal, Report, Surroundings, Write, Writes,
         adds_owner_reference, admitted_changes, application_of,
     },
-    isolation::resolve as resolve_flows,
+    isolation::{pod_owners, resolve as resolve_flows},
     kinds::{
         broker, cache,
         database::{

@@ -7,12 +7,13 @@
 //! Each change [wakes](wake_ups) the objects that it affects.
 
 mod backoff;
+mod kept;
 mod queues;
 mod store;
 mod wake_ups;
 mod watch;
 
-use std::fmt::Debug;
+use std::{fmt::Debug, sync::Arc};
 
 use futures::{FutureExt as _, future::BoxFuture};
 use k8s_openapi::api::{
@@ -31,7 +32,7 @@ use orlop_crds::{
     EnvironmentNamespace, Restore, WorkerPool,
 };
 use orlop_plan::{Kind, Neighbour, Object, Owner};
-use serde::de::DeserializeOwned;
+use serde::{Serialize, de::DeserializeOwned};
 use tokio::{sync::watch as channel, task::JoinSet};
 
 pub(crate) use self::{queues::Queues, store::Store, watch::LIFETIME as WATCH_LIFETIME};
@@ -46,7 +47,7 @@ use crate::{controller::Context, key::ObjectKey, kinds::Primary as _};
 
 /// A watched kind.
 pub(crate) trait Watched:
-    Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Send + Sync + 'static
+    Resource<DynamicType = ()> + Clone + Debug + Serialize + DeserializeOwned + Send + Sync + 'static
 {
     fn store(informers: &Informers) -> &Store<Self>;
 }
@@ -105,12 +106,12 @@ trait Objects {
 
 impl<T: Watched + Into<Object>> Objects for Store<T> {
     fn object(&self, key: &ObjectKey) -> Option<Object> {
-        self.get(key).map(|object| T::clone(&object).into())
+        self.get(key).map(Arc::unwrap_or_clone).map(T::into)
     }
 
     fn of_owner(&self, owner: &Owner<'_>) -> Vec<Object> {
         let objects = Self::of_owner(self, owner).into_iter();
-        objects.map(|object| T::clone(&object).into()).collect()
+        objects.map(Arc::unwrap_or_clone).map(T::into).collect()
     }
 
     fn has_received(&self, namespace: &str, version: u64) -> bool {

@@ -1,7 +1,7 @@
 //! The queues of all controllers.
 
 use std::{
-    collections::{BTreeMap, HashMap},
+    collections::BTreeMap,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
@@ -18,9 +18,12 @@ use crate::{
 #[derive(Debug)]
 pub(crate) struct Queues {
     queues: BTreeMap<Kind, Arc<Queue>>,
-    /// Objects that other objects read. An entry is removed together with its reader.
-    references: Mutex<HashMap<Reader, Vec<ObjectName>>>,
+    references: Mutex<References>,
 }
+
+/// Objects that other objects read. An entry is removed together with its reader. The readers of one
+/// namespace follow each other.
+type References = BTreeMap<(ObjectKey, Kind), Vec<ObjectName>>;
 
 impl Queues {
     pub(crate) fn new(metrics: &Metrics) -> Self {
@@ -57,11 +60,11 @@ impl Queues {
     /// Records the objects on which the plan for `reader` depends. It must be called before they
     /// are read, so that no later change is missed.
     pub(crate) fn set_references(&self, reader: &Reader, references: Vec<ObjectName>) {
-        let mut all = self.references();
+        let (mut all, reader) = (self.references(), (reader.1.clone(), reader.0));
         if references.is_empty() {
-            all.remove(reader);
+            all.remove(&reader);
         } else {
-            all.insert(reader.clone(), references);
+            all.insert(reader, references);
         }
     }
 
@@ -73,14 +76,18 @@ impl Queues {
     }
 
     pub(super) fn add_readers(&self, namespace: &str, target: &ObjectName) {
-        for (reader, references) in &*self.references() {
-            if reader.1.namespace == namespace && references.contains(target) {
-                self.add(reader.clone());
+        let all = self.references();
+        // No object has an empty name, so the kind does not matter.
+        let following = all.range((ObjectKey::new(namespace, ""), target.kind)..);
+        let readers = following.take_while(|((key, _), _)| key.namespace == namespace);
+        for ((key, kind), references) in readers {
+            if references.contains(target) {
+                self.add((*kind, key.clone()));
             }
         }
     }
 
-    fn references(&self) -> MutexGuard<'_, HashMap<Reader, Vec<ObjectName>>> {
+    fn references(&self) -> MutexGuard<'_, References> {
         // A panic cannot leave a partial change, so a poisoned lock is safe.
         let references = self.references.lock();
         references.unwrap_or_else(PoisonError::into_inner)

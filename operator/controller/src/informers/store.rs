@@ -1,4 +1,7 @@
 //! Last received objects of one kind, with indexes by key, namespace and owner.
+//!
+//! Most kinds are [packed](super::kept), so reading an object takes time. It is unpacked after the
+//! lock is released.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -9,23 +12,38 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::Resource;
 use orlop_plan::{Owner, owners};
 
+use super::{
+    Watched,
+    kept::{Kept, Packer},
+};
 use crate::key::ObjectKey;
 
 /// The objects of one kind.
 #[derive(Debug)]
 pub(crate) struct Store<T> {
     inner: RwLock<Inner<T>>,
+    packer: Packer,
 }
 
 #[derive(Debug)]
 struct Inner<T> {
-    objects: BTreeMap<ObjectKey, Arc<T>>,
-    /// By [`owners::index_keys`].
-    by_owner: HashMap<String, BTreeSet<ObjectKey>>,
+    objects: BTreeMap<Arc<ObjectKey>, Arc<Entry<T>>>,
+    /// Each of the [`owners::index_keys`] of an object, with the key of the object.
+    by_owner: BTreeSet<(Arc<str>, Arc<ObjectKey>)>,
     /// Highest resource version of each namespace. The versions of one kind can be compared as
     /// numbers (KEP-5504). The empty name has the highest of all, which an Environment waits for. Entries
     /// are small and are not removed.
     progress: HashMap<String, u64>,
+}
+
+/// One version of an object, with what the indexes need of it.
+#[derive(Debug)]
+pub(crate) struct Entry<T> {
+    key: Arc<ObjectKey>,
+    uid: Option<Box<str>>,
+    version: Option<Box<str>>,
+    owners: Box<[Arc<str>]>,
+    object: Kept<T>,
 }
 
 /// The states of an object before and after an event.
@@ -39,51 +57,47 @@ impl<T> Default for Store<T> {
     fn default() -> Self {
         let inner = Inner {
             objects: BTreeMap::new(),
-            by_owner: HashMap::new(),
+            by_owner: BTreeSet::new(),
             progress: HashMap::new(),
         };
         Self {
             inner: RwLock::new(inner),
+            packer: Packer::default(),
         }
     }
 }
 
-impl<T: Resource<DynamicType = ()>> Store<T> {
+impl<T: Watched> Store<T> {
     pub(crate) fn get(&self, key: &ObjectKey) -> Option<Arc<T>> {
-        self.read().objects.get(key).cloned()
+        let entry = self.read().objects.get(key).cloned();
+        self.object(entry)
     }
 
     /// Objects whose labels or references name the owner.
     pub(crate) fn of_owner(&self, owner: &Owner<'_>) -> Vec<Arc<T>> {
-        let inner = self.read();
-        let found = owners::keys_of(owner);
-        let found = found.iter().filter_map(|key| inner.by_owner.get(key));
-        let keys: BTreeSet<_> = found.flatten().collect();
-        let objects = keys.into_iter().filter_map(|key| inner.objects.get(key));
-        objects.cloned().collect()
+        self.select(|inner| {
+            let mut keys = BTreeSet::new();
+            for wanted in owners::keys_of(owner) {
+                let first = (Arc::from(&*wanted), Arc::new(ObjectKey::new("", "")));
+                let following = inner.by_owner.range(first..);
+                let found = following.take_while(|(owner, _)| **owner == *wanted);
+                keys.extend(found.map(|(_, key)| key));
+            }
+            let entries = keys.into_iter().filter_map(|key| inner.objects.get(key));
+            entries.cloned().collect()
+        })
     }
 
     pub(crate) fn all(&self) -> Vec<Arc<T>> {
-        self.read().objects.values().cloned().collect()
+        self.select(|inner| inner.objects.values().cloned().collect())
     }
 
     pub(crate) fn in_namespace(&self, namespace: &str) -> Vec<Arc<T>> {
-        let first = ObjectKey::new(namespace, "");
-        let inner = self.read();
-        let following = inner.objects.range(first..);
-        following
-            .take_while(|(key, _)| key.namespace == namespace)
-            .map(|(_, object)| Arc::clone(object))
-            .collect()
-    }
-
-    /// Number of objects that meet the condition.
-    pub(crate) fn count(&self, condition: impl Fn(&T) -> bool) -> usize {
-        self.read()
-            .objects
-            .values()
-            .filter(|object| condition(object))
-            .count()
+        self.select(|inner| {
+            let following = inner.objects.range(ObjectKey::new(namespace, "")..);
+            let own = following.take_while(|(key, _)| key.namespace == namespace);
+            own.map(|(_, entry)| Arc::clone(entry)).collect()
+        })
     }
 
     /// Whether the store has all changes of the namespace up to this version.
@@ -95,55 +109,97 @@ impl<T: Resource<DynamicType = ()>> Store<T> {
     }
 
     pub(crate) fn apply(&self, object: T) -> Change<T> {
-        self.write().insert(object)
+        let object = Arc::new(object);
+        let entry = self.entry(&object);
+        let before = self.write().insert(entry);
+        Change {
+            before: self.object(before),
+            after: Some(object),
+        }
     }
 
     /// Removes an object that was deleted or no longer matches the watch.
     pub(crate) fn remove(&self, last: &ObjectMeta) -> Change<T> {
+        let key = ObjectKey::of(last);
         let mut inner = self.write();
-        inner.advance(last);
+        inner.advance(&key, last.resource_version.as_deref());
+        let before = inner.take(&key);
+        drop(inner);
         Change {
-            before: inner.take(&ObjectKey::of(last)),
+            before: self.object(before),
             after: None,
         }
     }
 
     /// Removes an object whose last state is unknown.
     pub(crate) fn forget(&self, key: &ObjectKey) -> Change<T> {
+        let before = self.write().take(key);
         Change {
-            before: self.write().take(key),
+            before: self.object(before),
             after: None,
         }
     }
 
-    /// Replaces all objects of one namespace, or of all. The result contains only objects with
-    /// another version.
-    pub(crate) fn replace(&self, namespace: Option<&str>, objects: Vec<T>) -> Vec<Change<T>> {
+    /// The entry of a listed object for [`Self::replace`]. If the store has this version, it is the
+    /// stored entry, so a new list needs no second copy of what has not changed.
+    pub(crate) fn listed(&self, object: T) -> Arc<Entry<T>> {
+        let metadata = object.meta();
+        let stored = self.read().objects.get(&ObjectKey::of(metadata)).cloned();
+        let is_same = |entry: &Arc<Entry<T>>| {
+            entry.uid.as_deref() == metadata.uid.as_deref()
+                && entry.version.as_deref() == metadata.resource_version.as_deref()
+        };
+        match stored.filter(is_same) {
+            Some(entry) => entry,
+            None => self.entry(&Arc::new(object)),
+        }
+    }
+
+    /// Replaces all objects of one namespace, or of all, in one step. The result contains only objects
+    /// with another version, and unpacks them one by one.
+    pub(crate) fn replace(
+        &self,
+        namespace: Option<&str>,
+        list: Vec<Arc<Entry<T>>>,
+    ) -> impl Iterator<Item = Change<T>> {
         let mut inner = self.write();
-        let listed: BTreeSet<_> = objects
-            .iter()
-            .map(|object| ObjectKey::of(object.meta()))
-            .collect();
-        let in_scope = |key: &&ObjectKey| namespace.is_none_or(|wanted| key.namespace == wanted);
-        let known = inner.objects.keys().filter(in_scope);
-        let gone: Vec<_> = known
-            .filter(|key| !listed.contains(*key))
-            .cloned()
-            .collect();
-        let removed = gone.iter().map(|key| inner.take(key));
-        let mut changes: Vec<_> = removed
-            .map(|before| Change {
-                before,
-                after: None,
-            })
-            .collect();
-        for object in objects {
-            let change = inner.insert(object);
-            if !change.is_same_version() {
-                changes.push(change);
+        let listed: BTreeSet<_> = list.iter().map(|entry| &entry.key).collect();
+        let is_gone = |key: &&Arc<ObjectKey>| {
+            namespace.is_none_or(|wanted| key.namespace == wanted) && !listed.contains(*key)
+        };
+        let gone: Vec<_> = inner.objects.keys().filter(is_gone).cloned().collect();
+        let mut changes: Vec<_> = gone.iter().map(|key| (inner.take(key), None)).collect();
+        for entry in list {
+            let stored = inner.objects.get(&entry.key);
+            if !stored.is_some_and(|stored| Arc::ptr_eq(stored, &entry)) {
+                changes.push((inner.insert(Arc::clone(&entry)), Some(entry)));
             }
         }
-        changes
+        changes.into_iter().map(|(before, after)| Change {
+            before: self.object(before),
+            after: self.object(after),
+        })
+    }
+
+    fn entry(&self, object: &Arc<T>) -> Arc<Entry<T>> {
+        let metadata = object.meta();
+        Arc::new(Entry {
+            key: Arc::new(ObjectKey::of(metadata)),
+            uid: metadata.uid.as_deref().map(Box::from),
+            version: metadata.resource_version.as_deref().map(Box::from),
+            owners: owners::index_keys(metadata).map(Arc::from).collect(),
+            object: self.packer.keep(object),
+        })
+    }
+
+    fn object(&self, entry: Option<Arc<Entry<T>>>) -> Option<Arc<T>> {
+        entry.and_then(|entry| self.packer.object(&entry.key, &entry.object))
+    }
+
+    fn select(&self, select: impl FnOnce(&Inner<T>) -> Vec<Arc<Entry<T>>>) -> Vec<Arc<T>> {
+        let entries = select(&self.read());
+        let objects = entries.into_iter().map(|entry| self.object(Some(entry)));
+        objects.flatten().collect()
     }
 
     fn read(&self) -> RwLockReadGuard<'_, Inner<T>> {
@@ -156,43 +212,29 @@ impl<T: Resource<DynamicType = ()>> Store<T> {
     }
 }
 
-impl<T: Resource<DynamicType = ()>> Inner<T> {
-    fn insert(&mut self, object: T) -> Change<T> {
-        self.advance(object.meta());
-        let key = ObjectKey::of(object.meta());
-        let before = self.take(&key);
-        for owner in owners::index_keys(object.meta()) {
-            let owned = self.by_owner.entry(owner).or_default();
-            owned.insert(key.clone());
-        }
-        let object = Arc::new(object);
-        self.objects.insert(key, Arc::clone(&object));
-        Change {
-            before,
-            after: Some(object),
-        }
+impl<T> Inner<T> {
+    /// Returns the entry that it replaces.
+    fn insert(&mut self, entry: Arc<Entry<T>>) -> Option<Arc<Entry<T>>> {
+        self.advance(&entry.key, entry.version.as_deref());
+        let before = self.take(&entry.key);
+        self.by_owner.extend(entry.owned_by());
+        self.objects.insert(Arc::clone(&entry.key), entry);
+        before
     }
 
-    fn take(&mut self, key: &ObjectKey) -> Option<Arc<T>> {
-        let object = self.objects.remove(key)?;
-        for owner in owners::index_keys(object.meta()) {
-            if let Some(keys) = self.by_owner.get_mut(&owner) {
-                keys.remove(key);
-                if keys.is_empty() {
-                    self.by_owner.remove(&owner);
-                }
-            }
+    fn take(&mut self, key: &ObjectKey) -> Option<Arc<Entry<T>>> {
+        let entry = self.objects.remove(key)?;
+        for owned in entry.owned_by() {
+            self.by_owner.remove(&owned);
         }
-        Some(object)
+        Some(entry)
     }
 
-    fn advance(&mut self, metadata: &ObjectMeta) {
-        let version = metadata.resource_version.as_deref();
-        let version = version.and_then(|text| text.parse::<u64>().ok());
-        let Some(version) = version else {
+    fn advance(&mut self, key: &ObjectKey, version: Option<&str>) {
+        let Some(version) = version.and_then(|text| text.parse::<u64>().ok()) else {
             return;
         };
-        for namespace in metadata.namespace.as_deref().into_iter().chain([""]) {
+        for namespace in [&key.namespace, ""] {
             match self.progress.get_mut(namespace) {
                 Some(received) => *received = version.max(*received),
                 None => {
@@ -200,6 +242,14 @@ impl<T: Resource<DynamicType = ()>> Inner<T> {
                 }
             }
         }
+    }
+}
+
+impl<T> Entry<T> {
+    /// Its elements of the index by owner.
+    fn owned_by(&self) -> impl Iterator<Item = (Arc<str>, Arc<ObjectKey>)> {
+        let owners = self.owners.iter();
+        owners.map(|owner| (Arc::clone(owner), Arc::clone(&self.key)))
     }
 }
 
@@ -214,16 +264,6 @@ impl<T: Resource<DynamicType = ()>> Change<T> {
         let generation =
             |state: &Option<Arc<T>>| state.as_ref().map(|object| object.meta().generation);
         generation(&self.before) != generation(&self.after)
-    }
-
-    fn is_same_version(&self) -> bool {
-        match (&self.before, &self.after) {
-            (Some(before), Some(after)) => {
-                let (before, after) = (before.meta(), after.meta());
-                before.uid == after.uid && before.resource_version == after.resource_version
-            }
-            _ => false,
-        }
     }
 }
 

@@ -24,7 +24,11 @@ use kube::{
 use orlop_plan::{Kind, labels};
 use tokio::sync::watch as channel;
 
-use super::{Informers, Queues, Watched, backoff::WatchBackoff, store::Change};
+use super::{
+    Informers, Queues, Watched,
+    backoff::WatchBackoff,
+    store::{Change, Entry},
+};
 use crate::{
     controller::Context,
     error_chain::ErrorChain,
@@ -108,7 +112,7 @@ impl<T: Watched> Watch<T> {
         while let Some(event) = events.next().await {
             match event {
                 Ok(Event::Init) => list.clear(),
-                Ok(Event::InitApply(object)) => list.extend(self.decoded(object)),
+                Ok(Event::InitApply(object)) => list.extend(self.entry(object)),
                 Ok(Event::InitDone) => self.replace(std::mem::take(&mut list)),
                 Ok(Event::Apply(object)) => self.apply(object),
                 Ok(Event::Delete(object)) => self.remove(&object),
@@ -117,7 +121,11 @@ impl<T: Watched> Watch<T> {
         }
     }
 
-    fn replace(&self, list: Vec<T>) {
+    fn entry(&self, listed: DynamicObject) -> Option<Arc<Entry<T>>> {
+        Some(T::store(&self.informers).listed(self.decoded(listed)?))
+    }
+
+    fn replace(&self, list: Vec<Arc<Entry<T>>>) {
         let store = T::store(&self.informers);
         for change in store.replace(self.namespace.as_deref(), list) {
             self.changed(&change);

@@ -20,9 +20,9 @@ pub struct Surroundings {
     /// All objects of Orlop in the namespace. They and the following lists are read only if the plan
     /// [needs them](crate::Reconcile::needs_neighbours).
     pub neighbours: Vec<Neighbour>,
-    /// All pods of Orlop in the namespace.
+    /// All pods of Orlop in the namespace. An application needs only those of its [`crate::pod_owners`].
     pub pods: Vec<Arc<Pod>>,
-    /// All Deployments of Orlop in the namespace.
+    /// All Deployments of Orlop in the namespace. Only an EnvironmentNamespace reads them.
     pub deployments: Vec<Arc<Deployment>>,
 }
 

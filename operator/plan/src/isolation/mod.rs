@@ -138,6 +138,34 @@ pub fn resolve(neighbours: &[Neighbour]) -> BTreeSet<Flow> {
     resolved
 }
 
+/// The owners of all pods on which the isolation of an application depends: its own components, and those
+/// from which its policies allow a flow. So its pass does not read the pods of all applications in a large
+/// namespace. `None` if it needs all pods, because the tasks of a deleted broker may still run.
+#[must_use]
+pub fn pod_owners(application: &str, observed: &Observed) -> Option<BTreeSet<ObjectName>> {
+    let neighbours = &observed.surroundings.neighbours;
+    let is_own = |neighbour: &&Neighbour| neighbour.application.as_deref() == Some(application);
+    let own = neighbours.iter().filter(is_own);
+    let mut owners: BTreeSet<_> = own.map(|neighbour| neighbour.name.clone()).collect();
+    for flow in noted_flows(observed) {
+        let Some(Peer::Pods(pods)) = Peer::parse(&flow.from) else {
+            continue;
+        };
+        let is_owner = |neighbour: &Neighbour| neighbour.name == pods.owner;
+        if pods.are_tasks() && !neighbours.iter().any(is_owner) {
+            return None;
+        }
+        owners.insert(pods.owner);
+    }
+    Some(owners)
+}
+
+/// The flows for which the existing policies were written.
+fn noted_flows(observed: &Observed) -> impl Iterator<Item = Flow> {
+    let noted = policies::existing(observed).filter_map(|policy| flows::noted(&policy.metadata));
+    noted.flatten()
+}
+
 /// An object whose pods run, but whose status has no flows. It has had no pass since the upgrade of
 /// the operator, or its spec is invalid since then. Policies would cut all its connections.
 fn without_flows(
@@ -174,8 +202,7 @@ fn of_ending_pods(
         let mut all = observed.surroundings.pods.iter();
         !is_described && all.any(|pod| !pod_status::has_ended(pod) && pods.contains(pod))
     };
-    let noted = policies::existing(observed).filter_map(|it| flows::noted(&it.metadata));
-    noted.flatten().filter(is_ending).collect()
+    noted_flows(observed).filter(is_ending).collect()
 }
 
 fn condition(reason: Reason, message: impl Into<String>) -> ConditionUpdate {

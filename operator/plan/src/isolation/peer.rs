@@ -132,7 +132,7 @@ impl Pods {
             && self.are_tasks() == other.are_tasks()
     }
 
-    fn are_tasks(&self) -> bool {
+    pub(super) fn are_tasks(&self) -> bool {
         self.owner.kind == Kind::BrokerTier && self.parts == [Self::TASKS]
     }
 

@@ -77,7 +77,8 @@ fn a_new_list_results_in_the_changes() {
     store.apply(object("other", "unlisted", "first", "4"));
     let listed = [("same", "1"), ("changed", "5"), ("new", "6")];
     let listed = listed.map(|(name, version)| object("test", name, "first", version));
-    let changes = store.replace(Some("test"), listed.into());
+    let listed = listed.map(|object| store.listed(object));
+    let changes: Vec<_> = store.replace(Some("test"), listed.into()).collect();
     let found: Vec<_> = changes
         .iter()
         .map(|change| {
@@ -99,6 +100,21 @@ fn a_new_list_results_in_the_changes() {
     ];
     assert_eq!(found, expected);
     assert_eq!(names(&store.in_namespace("other")), ["unlisted"]);
+}
+
+#[test]
+fn a_list_shares_unchanged_objects_with_the_store_and_changes_nothing_before_its_end() {
+    let store = Store::default();
+    store.apply(object("test", "a", "first", "1"));
+    let listed = |version| store.listed(object("test", "a", "second", version));
+    assert!(Arc::ptr_eq(&listed("1"), &listed("1")));
+    let changed = listed("2");
+    assert!(!store.has_received("test", 2));
+    assert_eq!(names(&of_owner(&store, "first")), ["a"]);
+    assert_eq!(store.replace(None, vec![changed]).count(), 1);
+    assert!(store.has_received("test", 2));
+    assert!(of_owner(&store, "first").is_empty());
+    assert_eq!(names(&of_owner(&store, "second")), ["a"]);
 }
 
 #[test]

@@ -214,6 +214,13 @@ impl World {
             observed.surroundings =
                 self.surroundings(application_of(name.kind, object.meta()).as_ref());
         }
+        // As in the operator, an application gets only the pods that it asks for.
+        if name.kind == Kind::AppPlatform
+            && let Some(wanted) = orlop_plan::pod_owners(&name.name, &observed)
+        {
+            let pods = &mut observed.surroundings.pods;
+            pods.retain(|pod| owners::names(&pod.metadata).any(|owner| wanted.contains(&owner)));
+        }
         for name in reconciler
             .references()
             .iter()
