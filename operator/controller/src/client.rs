@@ -1,7 +1,7 @@
 //! The client of the API server. Every call has a deadline, and every request is counted.
 //!
-//! The client does not retry, since the queue does. It does not throttle either: the number of
-//! concurrent passes is bounded, and the API server has priority and fairness.
+//! The client does not retry, since the queue does. It has no fixed rate either: the number of
+//! concurrent passes is bounded, and they pause when the API server reports an [`Overload`].
 
 use std::{
     task::{Context, Poll},
@@ -18,6 +18,7 @@ use tower::{Layer, Service};
 use crate::{
     informers::WATCH_LIFETIME,
     metrics::{Metrics, RequestLabels},
+    overload::Overload,
 };
 
 /// User agent in audit logs.
@@ -88,11 +89,15 @@ pub(crate) async fn within<T>(
     }
 }
 
-/// Creates the client.
+/// Creates a client with connections of its own. Its answers can start a pause of `overload`.
 ///
 /// # Errors
 /// An invalid configuration.
-pub(crate) fn connect(mut config: Config, metrics: &Metrics) -> kube::Result<Client> {
+pub(crate) fn connect(
+    mut config: Config,
+    metrics: &Metrics,
+    overload: Overload,
+) -> kube::Result<Client> {
     config.connect_timeout = Some(CONNECT_DEADLINE);
     config.read_timeout = Some(READ_DEADLINE);
     // Otherwise the idle time of a pooled connection counts against its next request.
@@ -103,20 +108,22 @@ pub(crate) fn connect(mut config: Config, metrics: &Metrics) -> kube::Result<Cli
         .push((USER_AGENT, HeaderValue::from_static(AGENT)));
     let count = Count {
         requests: metrics.requests.clone(),
+        overload,
     };
     Ok(ClientBuilder::try_from(config)?.with_layer(&count).build())
 }
 
-/// Counts requests by method and status code.
+/// Counts requests by method and status code, and notices an overload.
 #[derive(Clone, Debug)]
 struct Count {
     requests: Family<RequestLabels, Counter>,
+    overload: Overload,
 }
 
 #[derive(Clone, Debug)]
 struct Counted<S> {
     inner: S,
-    requests: Family<RequestLabels, Counter>,
+    count: Count,
 }
 
 impl<S> Layer<S> for Count {
@@ -125,7 +132,7 @@ impl<S> Layer<S> for Count {
     fn layer(&self, inner: S) -> Counted<S> {
         Counted {
             inner,
-            requests: self.requests.clone(),
+            count: self.clone(),
         }
     }
 }
@@ -145,12 +152,15 @@ where
 
     fn call(&mut self, request: Request<B>) -> Self::Future {
         let method = name(request.method());
-        let requests = self.requests.clone();
+        let Count { requests, overload } = self.count.clone();
         let answer = self.inner.call(request);
         async move {
             let answer = answer.await;
             let code = match &answer {
-                Ok(response) => response.status().as_str().to_owned(),
+                Ok(response) => {
+                    overload.notice(response);
+                    response.status().as_str().to_owned()
+                }
                 Err(_) => "<error>".to_owned(),
             };
             requests

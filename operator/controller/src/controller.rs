@@ -15,6 +15,7 @@ use std::{
 
 use jiff::Timestamp;
 use kube::Client;
+use orlop_crds::CommonStatus as _;
 use orlop_plan::{Failure, Settings};
 use orlop_telemetry::{health::Heartbeat, trace::TraceId};
 use tokio::{
@@ -32,8 +33,9 @@ use crate::{
     key::ObjectKey,
     kinds::Primary,
     metrics::{ControllerLabel, Metrics, ResultLabels},
+    overload::Overload,
     protocols::Pollers,
-    queue::Queue,
+    queue::{Queue, Urgency},
     rate_limit::RateLimit,
 };
 
@@ -49,6 +51,8 @@ pub(crate) const HEARTBEAT_TIMEOUT: Duration = Duration::from_mins(1);
 #[derive(Clone)]
 pub(crate) struct Context {
     pub(crate) client: Client,
+    /// The pause that the answers to `client` have asked for.
+    pub(crate) overload: Overload,
     pub(crate) informers: Arc<Informers>,
     pub(crate) queues: Arc<Queues>,
     pub(crate) pollers: Arc<Pollers>,
@@ -69,6 +73,7 @@ impl Context {
         let queues = Arc::new(Queues::new(&metrics));
         Self {
             client,
+            overload: Overload::default(),
             informers: Arc::default(),
             pollers: Arc::new(Pollers::new(&queues)),
             queues,
@@ -113,7 +118,7 @@ enum Outcome {
     /// There is nothing to do until something changes.
     Done,
     /// There is nothing to do until this time.
-    WakeAt(Timestamp),
+    WakeAt(Timestamp, Urgency),
     /// The pass must wait for the informers, for a poller or for the rate limit.
     Wait {
         until: Instant,
@@ -130,7 +135,7 @@ impl Outcome {
     const fn result(&self) -> &'static str {
         match self {
             Self::Done => "success",
-            Self::WakeAt(_) | Self::Wait { .. } => "requeue_after",
+            Self::WakeAt(..) | Self::Wait { .. } => "requeue_after",
             Self::Stale => "requeue",
             Self::Failed(_) | Self::Error(_) => "error",
         }
@@ -165,6 +170,8 @@ impl<K: Primary> Controller<K> {
         let max = i64::try_from(concurrency).unwrap_or(i64::MAX);
         metrics.max_workers.get_or_create(&Self::label()).set(max);
         let active = metrics.active_workers.get_or_create_owned(&Self::label());
+        // Each object waits for its first pass. Those that need something go first.
+        self.queue.postpone(|key| self.is_settled(key));
         let mut passes = JoinSet::new();
         loop {
             heartbeat.beat();
@@ -190,6 +197,16 @@ impl<K: Primary> Controller<K> {
         }
     }
 
+    /// Whether the last leader has left the object ready with its present spec, or it is deleted.
+    fn is_settled(&self, key: &ObjectKey) -> bool {
+        let object = self.context.informers.store::<K>().get(key);
+        object.is_none_or(|object| {
+            object.status().is_some_and(|status| {
+                status.is_ready() && status.observed_generation() == object.meta().generation
+            })
+        })
+    }
+
     async fn work(self: Arc<Self>, key: ObjectKey) {
         let span = tracing::info_span!(
             "reconcile",
@@ -199,6 +216,7 @@ impl<K: Primary> Controller<K> {
             trace_id = %TraceId::random(),
         );
         async {
+            self.context.overload.has_ended().await;
             let start = Instant::now();
             let outcome = self.pass(&key).await;
             let took = start.elapsed();
@@ -215,12 +233,12 @@ impl<K: Primary> Controller<K> {
         let queue = &self.queue;
         match outcome {
             Outcome::Done => queue.reset_retries(key),
-            Outcome::WakeAt(at) => {
+            Outcome::WakeAt(at, urgency) => {
                 queue.reset_retries(key);
-                queue.add_at(key.clone(), instant(at, Timestamp::now()));
+                queue.add_at(key.clone(), instant(at, Timestamp::now()), urgency);
             }
             // The change that the pass waits for wakes the object earlier.
-            Outcome::Wait { until } => queue.add_at(key.clone(), until),
+            Outcome::Wait { until } => queue.add_at(key.clone(), until, Urgency::Prompt),
             Outcome::Stale => {
                 tracing::debug!("the object has changed since it was observed");
                 queue.retry(key.clone());

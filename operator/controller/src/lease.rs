@@ -9,6 +9,8 @@
 //! kube-lease-manager is not used. It compares its clock with that of the holder, and does not
 //! report the loss of the Lease while the API server is unreachable.
 
+mod thread;
+
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -20,10 +22,10 @@ use kube::{Api, Client, api::PostParams};
 use prometheus_client::metrics::gauge::Gauge;
 use tokio::time::{Instant, sleep, timeout_at};
 
+pub(crate) use self::thread::lead;
 use crate::{
     client::{CallError, within},
     error_chain::ErrorChain,
-    metrics::{Metrics, NameLabel},
 };
 
 /// Time without a renewal after which the Lease is free.
@@ -57,17 +59,14 @@ pub(crate) struct Held {
 }
 
 impl Election {
+    /// `leader` is 1 while this process holds the Lease.
     pub(crate) fn new(
         client: Client,
         namespace: &str,
         name: String,
         identity: String,
-        metrics: &Metrics,
+        leader: Gauge,
     ) -> Self {
-        let leader = metrics
-            .leader
-            .get_or_create_owned(&NameLabel { name: name.clone() });
-        leader.set(0);
         Self {
             api: Api::namespaced(client, namespace),
             name,

@@ -28,6 +28,7 @@ mod lease;
 mod metrics;
 mod observe;
 mod operator;
+mod overload;
 mod pollers;
 mod protocols;
 mod queue;

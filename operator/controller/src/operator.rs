@@ -16,10 +16,13 @@ use crate::{
     gauges::{Gauges, PoolGauges},
     informers::Watches,
     kinds::Primary,
-    lease::Election,
-    metrics::Metrics,
+    lease::{Election, lead},
+    metrics::{Metrics, NameLabel},
+    overload::Overload,
     statistics::Statistics,
 };
+
+type StartElection = Box<dyn FnOnce() -> anyhow::Result<Election> + Send>;
 
 /// The operator, ready to run.
 pub struct Operator {
@@ -27,7 +30,7 @@ pub struct Operator {
     server: Server,
     watches: Watches,
     /// `None` without leader election.
-    election: Option<Election>,
+    election: Option<StartElection>,
     context: Context,
     statistics: Statistics,
     concurrency: usize,
@@ -60,7 +63,15 @@ impl Operator {
         let namespace = namespace.unwrap_or_else(|| config.default_namespace.clone());
         let identity = identity.unwrap_or_else(|| format!("orlop-{:016x}", rand::random::<u64>()));
         let metrics = Metrics::new();
-        let client = client::connect(config, &metrics).context("failed to create a client")?;
+        let connect = {
+            let metrics = metrics.clone();
+            move |overload| {
+                let client = client::connect(config.clone(), &metrics, overload);
+                client.context("failed to create a client")
+            }
+        };
+        let overload = Overload::default();
+        let client = connect(overload.clone())?;
         let settings = Settings {
             cluster_domain,
             images: images.into(),
@@ -81,18 +92,35 @@ impl Operator {
         };
         let context = Context {
             cluster: Arc::new(ClusterReader::new(cluster, client.clone())),
-            ..Context::new(client.clone(), settings, metrics, identity.clone())
+            overload,
+            ..Context::new(client, settings, metrics, identity.clone())
         };
         let health = Health::default();
         let statistics = Statistics::new();
         let registry = registry(&context, &statistics);
         let server = Server::bind(http_address, health.clone(), registry).await?;
-        let election = (!no_leader_election)
-            .then(|| Election::new(client, &namespace, lease_name, identity, &context.metrics));
+        // A watch gets a 429 while the API server fills its cache of that kind, which is no overload.
+        let watching = Context {
+            client: connect(Overload::default())?,
+            ..context.clone()
+        };
+        let election = (!no_leader_election).then(|| -> StartElection {
+            let name = lease_name.clone();
+            let leader = context
+                .metrics
+                .leader
+                .get_or_create_owned(&NameLabel { name });
+            Box::new(move || {
+                let client = connect(Overload::default())?;
+                Ok(Election::new(
+                    client, &namespace, lease_name, identity, leader,
+                ))
+            })
+        });
         Ok(Self {
             health,
             server,
-            watches: Watches::start(&context, &watch_namespace, environments),
+            watches: Watches::start(&watching, &watch_namespace, environments),
             election,
             context,
             statistics,
@@ -137,7 +165,12 @@ impl Operator {
                     () = statistics.run(&context) => (),
                 }
             };
-            lead(election, &stop, Box::pin(duties)).await
+            let duties = Box::pin(duties);
+            let Some(election) = election else {
+                duties.await;
+                return Ok(());
+            };
+            lead(election, &stop, duties).await
         };
         // The server answers until everything else has ended.
         let serve = server.run(CancellationToken::new());
@@ -150,28 +183,6 @@ impl Operator {
             () = watches.ended() => bail!("a watch has ended"),
         }
     }
-}
-
-/// Runs `work` while this process has the lease. Losing it drops `work` immediately.
-async fn lead(
-    election: Option<Election>,
-    stop: &CancellationToken,
-    work: impl Future<Output = ()>,
-) -> anyhow::Result<()> {
-    let Some(election) = election else {
-        work.await;
-        return Ok(());
-    };
-    let mut held = tokio::select! {
-        held = election.acquire() => held,
-        () = stop.cancelled() => return Ok(()),
-    };
-    tokio::select! {
-        () = held.keep() => bail!("lost the lease"),
-        () = work => (),
-    }
-    held.release().await;
-    Ok(())
 }
 
 async fn run_controllers(

@@ -2,14 +2,16 @@
 //!
 //! - A key is in the queue at most once, and at most one pass works on it. A key that is added
 //!   during its pass gets another pass.
-//! - The order is first in, first out. A failed key comes back after its own delay, so it does not
+//! - [`waiting`] determines the order. A failed key comes back after its own delay, so it does not
 //!   slow down the others.
 //! - The queue has at most one entry for each existing object.
 //!
 //! The scheduler of kube-runtime does not report its depth, delays and retries.
 
+mod waiting;
+
 use std::{
-    collections::{BTreeSet, HashMap, HashSet, VecDeque},
+    collections::{BTreeSet, HashMap},
     sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -20,6 +22,8 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
+pub(crate) use self::waiting::Urgency;
+use self::waiting::Waiting;
 use crate::{
     key::ObjectKey,
     metrics::{Metrics, QueueLabels},
@@ -31,6 +35,8 @@ const SHORTEST_RETRY: Duration = Duration::from_millis(50);
 /// Longest delay between retries. A cause that is not watched may be corrected at any time, and a
 /// permanent failure costs two passes in a minute.
 const LONGEST_RETRY: Duration = Duration::from_secs(30);
+/// Failures in a row after which the retries are routine. The cause is no stale read then.
+const PROMPT_RETRIES: u32 = 5;
 
 #[derive(Debug)]
 pub(crate) struct Queue {
@@ -43,13 +49,11 @@ pub(crate) struct Queue {
 
 #[derive(Debug, Default)]
 struct State {
-    ready: VecDeque<(ObjectKey, Instant)>,
-    /// Keys in `ready`.
-    waiting: HashSet<ObjectKey>,
+    waiting: Waiting,
     running: HashMap<ObjectKey, Running>,
     timers: BTreeSet<(Instant, ObjectKey)>,
     /// Times in `timers`.
-    timer_of: HashMap<ObjectKey, Instant>,
+    timer_of: HashMap<ObjectKey, (Instant, Urgency)>,
     failures: HashMap<ObjectKey, u32>,
     closed: bool,
 }
@@ -57,8 +61,8 @@ struct State {
 #[derive(Debug)]
 struct Running {
     since: Instant,
-    /// Whether the key was added during the pass.
-    is_added: bool,
+    /// Set if the key was added during the pass.
+    added: Option<Urgency>,
 }
 
 #[derive(Debug)]
@@ -98,23 +102,40 @@ impl Queue {
 
     /// Requests a pass now, even if a later one was requested.
     pub(crate) fn add(&self, key: ObjectKey) {
-        if self.lock().add(key, Instant::now()) {
+        if self.lock().add(key, Urgency::Prompt, Instant::now()) {
             self.metrics.adds.inc();
         }
         self.changed.notify_one();
     }
 
     /// Requests a pass at a time. The earliest of several times counts.
-    pub(crate) fn add_at(&self, key: ObjectKey, at: Instant) {
-        self.lock().set_timer(key, at);
+    pub(crate) fn add_at(&self, key: ObjectKey, at: Instant, urgency: Urgency) {
+        self.lock().set_timer(key, at, urgency);
         self.changed.notify_one();
+    }
+
+    /// Makes the passes routine for which these objects wait. A later [`Self::add`] undoes it.
+    pub(crate) fn postpone(&self, is_routine: impl Fn(&ObjectKey) -> bool) {
+        let waiting = &mut self.lock().waiting;
+        for key in waiting.keys().into_iter().filter(is_routine) {
+            waiting.set_urgency(&key, Urgency::Routine);
+        }
     }
 
     /// Requests a pass after a delay that doubles with every call since [`Self::reset_retries`].
     pub(crate) fn retry(&self, key: ObjectKey) {
         self.metrics.retries.inc();
         let failures = self.lock().fail(key.clone());
-        self.add_at(key, Instant::now() + delay(failures, rand::random()));
+        let urgency = if failures <= PROMPT_RETRIES {
+            Urgency::Prompt
+        } else {
+            Urgency::Routine
+        };
+        self.add_at(
+            key,
+            Instant::now() + delay(failures, rand::random()),
+            urgency,
+        );
     }
 
     /// Resets the delay of the next retry after a success.
@@ -170,7 +191,7 @@ impl Queue {
         let state = self.lock();
         let ages = || state.running.values().map(|running| now - running.since);
         Snapshot {
-            depth: state.ready.len(),
+            depth: state.waiting.len(),
             unfinished: ages().sum(),
             longest: ages().max().unwrap_or_default(),
         }
@@ -184,53 +205,49 @@ impl Queue {
 
 impl State {
     /// Returns whether the key is new in the queue.
-    fn add(&mut self, key: ObjectKey, now: Instant) -> bool {
-        if let Some(running) = self.running.get_mut(&key) {
-            return !std::mem::replace(&mut running.is_added, true);
-        }
-        let new = self.waiting.insert(key.clone());
-        if new {
-            self.ready.push_back((key, now));
-        }
-        new
+    fn add(&mut self, key: ObjectKey, urgency: Urgency, now: Instant) -> bool {
+        let Some(Running { added, .. }) = self.running.get_mut(&key) else {
+            return self.waiting.add(key, urgency, now);
+        };
+        std::mem::replace(added, Some(urgency).max(*added)).is_none()
     }
 
-    fn set_timer(&mut self, key: ObjectKey, at: Instant) {
-        if let Some(earlier) = self.timer_of.get(&key) {
-            if *earlier <= at {
-                return;
-            }
-            self.timers.remove(&(*earlier, key.clone()));
-        }
+    fn set_timer(&mut self, key: ObjectKey, at: Instant, urgency: Urgency) {
+        let earlier = self.remove_timer(&key).unwrap_or((at, urgency));
+        let (at, urgency) = (at.min(earlier.0), urgency.max(earlier.1));
         self.timers.insert((at, key.clone()));
-        self.timer_of.insert(key, at);
+        self.timer_of.insert(key, (at, urgency));
+    }
+
+    fn remove_timer(&mut self, key: &ObjectKey) -> Option<(Instant, Urgency)> {
+        let (at, urgency) = self.timer_of.remove(key)?;
+        self.timers.remove(&(at, key.clone()));
+        Some((at, urgency))
     }
 
     /// Adds the keys whose time has come. Returns how many of them are new in the queue.
     fn add_due(&mut self, now: Instant) -> usize {
         let mut added = 0;
         while self.timers.first().is_some_and(|(at, _)| *at <= now) {
-            if let Some((_, key)) = self.timers.pop_first() {
-                self.timer_of.remove(&key);
-                added += usize::from(self.add(key, now));
+            if let Some((_, key)) = self.timers.pop_first()
+                && let Some((_, urgency)) = self.timer_of.remove(&key)
+            {
+                added += usize::from(self.add(key, urgency, now));
             }
         }
         added
     }
 
-    /// Starts the pass over the oldest key and returns the key with the start of its wait. Removes
+    /// Starts the pass over the next key and returns the key with the start of its wait. Removes
     /// the timer of the key, since the pass sets a new one.
     fn take(&mut self, now: Instant) -> Option<(ObjectKey, Instant)> {
-        let (key, since) = self.ready.pop_front()?;
-        self.waiting.remove(&key);
-        if let Some(at) = self.timer_of.remove(&key) {
-            self.timers.remove(&(at, key.clone()));
-        }
+        let (key, since) = self.waiting.take()?;
+        self.remove_timer(&key);
         self.running.insert(
             key.clone(),
             Running {
                 since: now,
-                is_added: false,
+                added: None,
             },
         );
         Some((key, since))
@@ -238,8 +255,8 @@ impl State {
 
     fn finish(&mut self, key: &ObjectKey, now: Instant) -> Option<Duration> {
         let running = self.running.remove(key)?;
-        if running.is_added {
-            self.add(key.clone(), now);
+        if let Some(urgency) = running.added {
+            self.add(key.clone(), urgency, now);
         }
         Some(now - running.since)
     }

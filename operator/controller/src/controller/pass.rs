@@ -12,6 +12,7 @@ use crate::{
     kinds::Primary,
     observe::observe,
     protocols::{self, Refusal},
+    queue::Urgency,
     report::{Reported, report},
 };
 
@@ -84,8 +85,9 @@ impl<K: Primary> Controller<K> {
             (None, None) => {
                 let is_polled = !reconciler.unwatched(&observed).is_empty();
                 let next = is_polled.then(|| now + UNWATCHED_INTERVAL);
+                let urgency = wake_at.map_or(Urgency::Routine, |_| Urgency::Prompt);
                 let wake_at = wake_at.into_iter().chain(next).min();
-                wake_at.map_or(Outcome::Done, Outcome::WakeAt)
+                wake_at.map_or(Outcome::Done, |at| Outcome::WakeAt(at, urgency))
             }
         };
         let reported = report(context, object, &status, &notices, now).await;

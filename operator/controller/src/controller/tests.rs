@@ -140,3 +140,46 @@ async fn a_running_pass_ends_before_the_controller_stops() {
     assert_eq!(queue.snapshot().unfinished, Duration::ZERO);
     assert!(setup.methods().contains(&"PATCH".to_owned()));
 }
+
+/// Runs the controller with one pass at a time until it has called the API server. Returns that call.
+async fn first_call(setup: &Setup) -> String {
+    let heartbeat = orlop_telemetry::Health::default().heartbeat("test", HEARTBEAT_TIMEOUT);
+    let running = Arc::clone(&setup.controller).run(1, CancellationToken::new(), heartbeat);
+    let called = async {
+        while setup.calls.lock().unwrap().is_empty() {
+            sleep(Duration::from_millis(10)).await;
+        }
+    };
+    tokio::select! { () = running => (), () = called => () }
+    setup.calls.lock().unwrap()[0].line.clone()
+}
+
+#[tokio::test(start_paused = true)]
+async fn after_a_start_an_object_with_a_new_spec_goes_before_those_that_are_ready() {
+    let setup = Setup::accepting();
+    let ready = json!({"type": "Ready", "status": "True", "reason": "Available", "message": "",
+        "lastTransitionTime": "2026-01-01T00:00:00Z"});
+    let status = json!({"observedGeneration": 1, "conditions": [ready]});
+    for (name, generation) in [("first", 1), ("second", 1), ("changed", 2)] {
+        let mut service = service(&json!({"name": name, "generation": generation}));
+        service.status = Some(serde_json::from_value(status.clone()).unwrap());
+        setup.inform(service);
+        setup.controller.queue.add(ObjectKey::new("test", name));
+    }
+    let call = first_call(&setup).await;
+    assert!(call.contains("/changed"), "{call}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_pass_starts_during_the_pause_that_the_api_server_has_asked_for() {
+    let (setup, start) = (Setup::accepting(), Instant::now());
+    let refusal = http::Response::builder()
+        .status(429)
+        .header("retry-after", "3");
+    let overload = &setup.controller.context.overload;
+    overload.notice(&refusal.body(()).unwrap());
+    setup.inform(service(&json!({})));
+    setup.controller.queue.add(key());
+    first_call(&setup).await;
+    assert_eq!(start.elapsed().as_secs(), 3);
+}

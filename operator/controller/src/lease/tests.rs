@@ -47,7 +47,7 @@ impl Server {
         let server = self.clone();
         let client = fake::client(move |call| server.answer(call));
         let (name, identity) = ("operator".to_owned(), identity.to_owned());
-        Election::new(client, "test", name, identity, &Metrics::new())
+        Election::new(client, "test", name, identity, Gauge::default())
     }
 
     /// Fails if the lease is not acquired within five minutes.
@@ -154,4 +154,41 @@ async fn a_holder_stops_if_another_has_the_lease_but_not_for_a_new_label() {
     first.keep().await;
     assert_eq!(start.elapsed(), RENEW_EVERY);
     assert_eq!(server.spec()["holderIdentity"], "second");
+}
+
+/// With the real clock, because the election has another thread. The work blocks the only thread of the test.
+#[tokio::test]
+async fn the_lease_is_renewed_while_the_work_takes_all_time_and_is_released_after_it() {
+    let server = Server::default();
+    let election = server.clone();
+    let election = move || Ok(election.election("busy"));
+    let work = async {
+        let (first, deadline) = (server.spec(), Instant::now() + DURATION * 4);
+        assert_eq!(first["holderIdentity"], "busy");
+        while server.spec() == first {
+            assert!(Instant::now() < deadline, "the lease is not renewed");
+            std::thread::park_timeout(Duration::from_millis(50));
+        }
+    };
+    let stop = tokio_util::sync::CancellationToken::new();
+    lead(election, &stop, work).await.unwrap();
+    assert_eq!(server.spec()["holderIdentity"], "");
+}
+
+#[tokio::test]
+async fn the_work_ends_with_an_error_when_another_process_has_the_lease() {
+    let server = Server::default();
+    let election = server.clone();
+    let election = move || Ok(election.election("replaced"));
+    let work = async {
+        if let Some(lease) = server.lease.lock().unwrap().as_mut() {
+            lease["spec"]["holderIdentity"] = json!("other");
+            lease["metadata"]["resourceVersion"] = json!("100");
+        }
+        std::future::pending::<()>().await;
+    };
+    let stop = tokio_util::sync::CancellationToken::new();
+    let led = timeout(DURATION * 4, lead(election, &stop, work)).await;
+    assert_eq!(led.unwrap().unwrap_err().to_string(), "lost the lease");
+    assert_eq!(server.spec()["holderIdentity"], "other");
 }

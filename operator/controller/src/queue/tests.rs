@@ -46,7 +46,11 @@ async fn the_earliest_of_several_times_counts() {
     let queue = queue();
     let start = Instant::now();
     for seconds in [9, 3, 6] {
-        queue.add_at(key("a"), start + Duration::from_secs(seconds));
+        queue.add_at(
+            key("a"),
+            start + Duration::from_secs(seconds),
+            Urgency::Prompt,
+        );
     }
     assert_eq!(queue.next().await, Some(key("a")));
     assert_eq!(start.elapsed().as_secs(), 3);
@@ -58,7 +62,11 @@ async fn the_earliest_of_several_times_counts() {
 #[tokio::test(start_paused = true)]
 async fn an_added_key_does_not_wait_for_its_timer() {
     let queue = queue();
-    queue.add_at(key("a"), Instant::now() + Duration::from_secs(30));
+    queue.add_at(
+        key("a"),
+        Instant::now() + Duration::from_secs(30),
+        Urgency::Routine,
+    );
     queue.add(key("a"));
     assert_eq!(next_now(&queue).await, Some(key("a")));
     queue.done(&key("a"));
@@ -85,6 +93,29 @@ async fn a_failing_key_does_not_delay_the_others() {
     }
     assert_eq!(start.elapsed(), Duration::ZERO);
     assert_eq!(queue.metrics.retries.get(), 10);
+}
+
+#[tokio::test(start_paused = true)]
+async fn news_go_before_routine_timers_and_before_an_object_that_keeps_failing() {
+    let queue = queue();
+    queue.add(key("failing"));
+    for _ in 0..=PROMPT_RETRIES {
+        assert_eq!(queue.next().await, Some(key("failing")));
+        queue.retry(key("failing"));
+        queue.done(&key("failing"));
+    }
+    queue.add_at(key("routine"), Instant::now(), Urgency::Routine);
+    queue.add_at(
+        key("deadline"),
+        Instant::now() + LONGEST_RETRY,
+        Urgency::Prompt,
+    );
+    advance(LONGEST_RETRY).await;
+    let mut order = Vec::new();
+    while let Some(key) = next_now(&queue).await {
+        order.push(key.name);
+    }
+    assert_eq!(order, ["deadline", "routine", "failing"]);
 }
 
 #[tokio::test(start_paused = true)]
