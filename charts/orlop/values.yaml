@@ -79,9 +79,9 @@ rbac:
 resources:
   requests:
     cpu: 50m
-    memory: 32Mi
+    memory: 64Mi
   limits:
-    memory: 128Mi
+    memory: 512Mi
 
 networkPolicy:
   # -- Only allow the connections that the operator needs.

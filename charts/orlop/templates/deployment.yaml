@@ -28,6 +28,12 @@ spec:
       automountServiceAccountToken: true
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
+      # The name of a data service has four dots. With the default of 5, each poll would first ask for it in
+      # all search domains.
+      dnsConfig:
+        options:
+        - name: ndots
+          value: "4"
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
       {{- end }}
