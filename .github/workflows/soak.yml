@@ -43,6 +43,7 @@ jobs:
         - documents
         - dumps
         - environments
+        - fleet
         - jobs
         - laptop
         - lives

@@ -94,6 +94,29 @@ impl Operator {
         Ok(())
     }
 
+    /// Replaces its pod, and waits until the new one leads.
+    ///
+    /// # Errors
+    /// When this takes too long.
+    pub async fn restart(&self) -> Result<()> {
+        let name = self.pod().await?.name_any();
+        self.pods.delete(&name, &DeleteParams::default()).await?;
+        self.leads().await
+    }
+
+    /// The id of its running container, which changes with each restart.
+    ///
+    /// # Errors
+    /// When it does not run.
+    pub async fn container(&self) -> Result<String> {
+        let status = self.pod().await?.status;
+        let containers = status.and_then(|status| status.container_statuses);
+        let mut containers = containers.into_iter().flatten();
+        let running = containers.find(|container| container.started == Some(true));
+        let id = running.and_then(|container| container.container_id);
+        id.context("the operator's container does not run")
+    }
+
     /// # Errors
     /// When it does not run.
     pub async fn memory(&self) -> Result<Memory> {

@@ -33,6 +33,8 @@ pub(super) enum Name {
     Dumps,
     /// Isolation during a release, a failover and a backup, and 200 namespaces
     Environments,
+    /// A thousand applications: the operator's memory, a restart, and urgent work during a flood
+    Fleet,
     /// Jobs with killed workers, broker restarts, alarms and an absent handler
     Jobs,
     /// The Dockerfile with buildah, and xtask for macOS
@@ -86,6 +88,7 @@ impl Name {
             Self::Documents => Kind::Tests(&DOCUMENTS),
             Self::Dumps => Kind::Tests(&DUMPS),
             Self::Environments => Kind::Tests(&ENVIRONMENTS),
+            Self::Fleet => Kind::Tests(&FLEET),
             Self::Jobs => Kind::Tests(&JOBS),
             Self::Laptop => Kind::Laptop,
             Self::Lives => Kind::Lives,
@@ -217,6 +220,11 @@ const DUMPS: Soak = Soak {
 
 const ENVIRONMENTS: Soak = Soak {
     tests: &["alone::environments::"],
+    ..LIVE
+};
+
+const FLEET: Soak = Soak {
+    tests: &["alone::fleet::"],
     ..LIVE
 };
 

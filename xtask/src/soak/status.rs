@@ -84,6 +84,7 @@ fn subject(name: Name) -> &'static str {
         }
         Name::Dumps => "operator/cli/src/db runtime-services/postgres",
         Name::Environments => "operator/plan/src/kinds/environment operator/plan/src/isolation",
+        Name::Fleet => "operator/controller/src charts/orlop/values.yaml",
         Name::Jobs => "runtime-services/api runtime-services/worker",
         Name::Laptop => "Dockerfile runtime-services/images xtask/src",
         Name::Lives => {

@@ -7,6 +7,7 @@ mod clusters;
 mod databases;
 mod documents;
 mod environments;
+mod fleet;
 mod killed_operator;
 mod lost_zone;
 mod many_applications;
