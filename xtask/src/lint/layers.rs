@@ -47,6 +47,7 @@ const LAYERS: [(&str, &[&[&str]]); 3] = [
         &[
             &["agent", "keys"],
             &["backup"],
+            &["copies"],
             &["mongodb", "postgres"],
             &["validate"],
         ],

@@ -16,7 +16,7 @@ use kube::{
 use orlop_contract::postgres::{DATABASE, SOCKET_DIR, USER};
 use orlop_crds::{
     CommonStatus as _, ConditionType, DatabaseTier, DatabaseTierStatus, Restore, RestoreStatus,
-    database_tier::Primary, restore::RestorePhase,
+    database_tier::Primary, database_tier::RestoreStep, restore::RestorePhase,
 };
 use serde_json::{Value, json};
 use tokio::time::timeout;
@@ -263,6 +263,19 @@ impl Database {
             "apiVersion": "orlop.dev/v1alpha1", "kind": "Restore", "metadata": {"name": name}, "spec": spec,
         });
         self.namespace.apply(&restore).await.map(drop)
+    }
+
+    /// Waits until the status records this step of the Restore.
+    ///
+    /// # Errors
+    /// When it does not get there in time.
+    pub async fn reaches_step(&self, restore: &str, step: RestoreStep) -> Result<()> {
+        eventually(WAIT_MAX, format!("'{restore}' is {step:?}"), async || {
+            let record = self.status().await?.restore.context("it has no record")?;
+            ensure!(record.name == restore && record.step == step, "{record:?}");
+            Ok(())
+        })
+        .await
     }
 
     /// Applies a Restore, and waits until it ends in this phase. Returns its result.

@@ -2,4 +2,5 @@
 
 mod disasters;
 mod faults;
+mod interrupted;
 mod targets;

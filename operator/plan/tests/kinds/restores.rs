@@ -336,6 +336,39 @@ fn an_undo_from_before_the_database_was_applied_again_waits_for_the_node_with_it
 }
 
 #[test]
+fn a_database_that_is_deleted_while_its_restored_node_starts_does_not_restore_again() {
+    for (has_volumes, expected) in [
+        (true, &["start 1", "start 0, start 2"][..]),
+        (false, &["job"]),
+    ] {
+        let mut nodes = Nodes::replacing();
+        nodes.unready = vec![1];
+        nodes.end_job("Complete");
+        assert_eq!(nodes.settle(), ["reset Patroni", "start 1"]);
+        nodes.simulation.delete_and_apply_again();
+        let claim = json!({"metadata": {"name": "data-hold-pg1-0"}});
+        nodes.simulation.claims.extend(has_volumes.then_some(claim));
+        nodes.unready.clear();
+        assert_eq!(nodes.settle(), expected);
+        let old_data = nodes.simulation.tier.status.unwrap().old_data;
+        assert_eq!(old_data.len(), usize::from(has_volumes));
+    }
+}
+
+#[test]
+fn an_undo_that_is_applied_with_its_database_waits_for_its_records_and_never_holds_it() {
+    let spec = json!({"database": "hold", "from": {"oldData": "first"}});
+    let mut undo = Simulation::<Restore>::of("harbour", "undo", &spec);
+    let mut nodes = Nodes::new(&json!({"postgres": {}}));
+    for (phase, events) in [(json!(null), &["start 0"][..]), (json!("Refused"), &[])] {
+        undo.observed.referenced = vec![nodes.simulation.tier.clone().into()];
+        assert_eq!(json!(undo.pass().status.phase), phase);
+        nodes.simulation.observed.restores = vec![undo.tier.clone()];
+        assert_eq!(nodes.settle(), events);
+    }
+}
+
+#[test]
 fn the_condition_names_why_the_data_is_not_protected() {
     type Change = fn(&mut NodeState, &mut StoreStatus);
     let cases: [(Change, Reason, bool); 6] = [

@@ -127,6 +127,15 @@ impl<K: Tier> Simulation<K> {
         }
     }
 
+    /// Only the claims and the objects without an owner reference stay.
+    pub(crate) fn delete_and_apply_again(&mut self) {
+        *self.tier.status_mut() = None;
+        self.observed.pods.clear();
+        self.observed.snapshots = Snapshots::default();
+        let children = &mut self.observed.children;
+        children.retain(|child| child.metadata().owner_references.is_none());
+    }
+
     /// Gives each StatefulSet a scheduled pod that has been ready for an hour.
     pub(crate) fn run_pods(&mut self) {
         let condition = |kind: &str| json!({"type": kind, "status": "True", "lastTransitionTime": "2026-11-22T11:00:00Z"});

@@ -256,29 +256,23 @@ async fn a_database_that_is_deleted_during_a_restore_has_all_of_the_backup_or_of
         let last = history.state().await?;
         delete(&database).await?;
         database.has_nodes(1).await?;
-        history.has_state(&last).await
+        history.has_state(&last).await?;
+
+        // The old data has outlived two deletions, and its undo outlives a third one.
+        let undo = json!({"from": {"oldData": "resumed"}});
+        database.request_restore("undo", undo.clone()).await?;
+        database.reaches_step("undo", RestoreStep::Moving).await?;
+        delete(&database).await?;
+        database.restore("undo", undo, Succeeded).await?;
+        history.has_state(&late).await
     });
     Box::pin(test).await
 }
 
 async fn delete_while_loading(database: &Database, restore: &str) -> Result<()> {
-    eventually(
-        WAIT_MAX,
-        "an empty database has replaced the data",
-        async || {
-            let record = database
-                .status()
-                .await?
-                .restore
-                .context("it has no record")?;
-            ensure!(
-                record.name == restore && record.step == RestoreStep::Replacing,
-                "{record:?}"
-            );
-            Ok(())
-        },
-    )
-    .await?;
+    database
+        .reaches_step(restore, RestoreStep::Replacing)
+        .await?;
     delete(database).await
 }
 

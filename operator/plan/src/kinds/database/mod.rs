@@ -1,10 +1,12 @@
 //! DatabaseTier: a PostgreSQL or a MongoDB that Orlop runs, or the binding of an external one.
 //!
 //! Each engine has a module, and neither uses the other. They share `backup` for backups and restores,
-//! `agent` for the pods that run Orlop's agents, and `keys` for the certificate of those pods.
+//! `copies` for the records of restores that outlive a deletion, `agent` for the pods that run Orlop's agents, and
+//! `keys` for the certificate of those pods.
 
 pub(crate) mod agent;
 pub(crate) mod backup;
+mod copies;
 pub(crate) mod keys;
 pub mod mongodb;
 pub(crate) mod postgres;
@@ -94,6 +96,15 @@ impl Reconcile for DatabaseTier {
         now: Timestamp,
     ) -> Report<DatabaseTierStatus> {
         let tier = &database.tier;
+        let keys = match &database.engine {
+            Engine::MongoDb(_) => Some(mongodb::keys_name(&tier.name)),
+            Engine::Postgres(_) => Some(Agent::Postgres.keys(&tier.name)),
+            Engine::External { .. } => None,
+        };
+        let take_over = |keys: String| copies::take_over(tier, &keys, recorded, observed, now);
+        if let Some(report) = keys.and_then(take_over) {
+            return report;
+        }
         let mut report = match &database.engine {
             Engine::MongoDb(mongodb) => mongodb::plan(mongodb, observed, now),
             Engine::Postgres(postgres) => postgres::plan(Pass::new(tier, postgres, observed), now),

@@ -218,6 +218,11 @@ fn find_old_data(restore: &ValidatedRestore, name: &str, observed: &Observed) ->
     if old_data.any(|data| data.restore == name || data.restore == restore.identity.name) {
         return Ok(status(RestorePhase::Accepted, None));
     }
+    // A database that was applied together with this Restore has yet to read the records of its kept volumes.
+    if database.is_none_or(|status| status.effective.is_none()) {
+        let detail = "the database has not reported its old data yet";
+        return Err(restore.identity.cause(Reason::DependencyNotReady, detail));
+    }
     let result = format!("the database has no data from before the Restore '{name}'");
     Ok(status(RestorePhase::Refused, Some(result)))
 }

@@ -1,6 +1,7 @@
 //! DatabaseTier with MongoDB: its objects, the order of its changes, and its status.
 
 mod clients;
+mod interrupted;
 mod model;
 mod restores;
 mod shards;

@@ -6,9 +6,7 @@ use orlop_contract::{
     backup::{BackupInfo, StoreStatus},
     mongodb::VolumeTask,
 };
-use orlop_crds::{
-    CommonStatus as _, ConditionType, DatabaseTierStatus, Reason, database_tier::RestoreStep,
-};
+use orlop_crds::{CommonStatus as _, ConditionType, DatabaseTierStatus, Reason};
 use orlop_plan::{
     Action, AgentsReading, Kind, Object,
     mongodb::{Cluster, Part, PrimaryView},
@@ -21,16 +19,16 @@ use crate::tier::answer;
 /// What all volumes together have.
 type Data = (BTreeMap<Part, PrimaryView>, Cluster);
 
-struct Restores {
-    all: Shards,
-    old_data: BTreeMap<String, Data>,
+pub(super) struct Restores {
+    pub(super) all: Shards,
+    pub(super) old_data: BTreeMap<String, Data>,
     /// Condition with which the Job that loads a backup ends. `None` lets it run.
-    outcome: Option<&'static str>,
+    pub(super) outcome: Option<&'static str>,
     log: Vec<String>,
 }
 
 impl Restores {
-    fn of(mut all: Shards) -> Self {
+    pub(super) fn of(mut all: Shards) -> Self {
         "backup:1".clone_into(&mut all.simulation.images.mongodb_backup);
         let mut model = Self {
             all,
@@ -43,7 +41,7 @@ impl Restores {
     }
 
     /// Adds an accepted Restore, whose UID is its name.
-    fn add(&mut self, name: &str, shards: Option<u8>, spec: &Value) {
+    pub(super) fn add(&mut self, name: &str, shards: Option<u8>, spec: &Value) {
         let recovery = json!({"backup": "20261122-000000", "timeline": 0, "lastTimeline": 0, "shards": shards});
         let route = json!({"server": "server", "secretName": "keys", "recovery": recovery, "store": {}, "database": "hold"});
         let mut restore = json!({
@@ -55,7 +53,7 @@ impl Restores {
     }
 
     /// Makes passes until they change nothing, and returns what has happened.
-    fn settle(&mut self) -> String {
+    pub(super) fn settle(&mut self) -> String {
         for _ in 0..60 {
             let (status, writes, steps) = (
                 self.all.simulation.tier.status.clone(),
@@ -76,7 +74,7 @@ impl Restores {
         panic!("the passes do not end: {:?}", self.log);
     }
 
-    fn pass(&mut self) {
+    pub(super) fn pass(&mut self) {
         for action in self.all.simulation.pass().actions {
             let Action::MongoDb(task) = action else {
                 panic!("{action:?} is not for MongoDB")
@@ -202,12 +200,19 @@ impl Restores {
         })
     }
 
-    fn status(&self) -> DatabaseTierStatus {
+    pub(super) fn status(&self) -> DatabaseTierStatus {
         self.all.simulation.tier.status.clone().unwrap()
     }
 
+    /// Lets the Restore read its result.
+    pub(super) fn succeed(&mut self) {
+        for restore in &mut self.all.simulation.observed.restores {
+            restore.status = serde_json::from_value(json!({"phase": "Succeeded"})).unwrap();
+        }
+    }
+
     #[track_caller]
-    fn serves(&self, is_restored: bool) {
+    pub(super) fn serves(&self, is_restored: bool) {
         self.all.reports(Reason::Available, "");
         assert!(!self.admits_no_clients());
         assert_eq!(
@@ -230,8 +235,7 @@ fn the_replaced_data_comes_back_or_is_deleted_when_its_restore_is_confirmed() {
     assert_eq!(model.settle(), "set aside, raise term");
     model.serves(false);
 
-    let restore = &mut model.all.simulation.observed.restores[0];
-    restore.status = serde_json::from_value(json!({"phase": "Succeeded"})).unwrap();
+    model.succeed();
     assert_eq!(model.settle(), "");
     model.all.simulation.observed.restores[0].spec.confirmed = true;
     assert_eq!(model.settle(), "discard");
@@ -360,104 +364,6 @@ fn the_volume_of_a_removed_member_is_neither_needed_nor_enough_for_an_undo() {
         assert_eq!(failure.is_none(), comes_back, "{failure:?}");
         assert!(failure.is_none_or(|text| text.contains(deleted)));
         assert_eq!(model.old_data.contains_key("undo"), comes_back);
-    }
-}
-
-/// A database that was deleted and applied again while its Job loaded a backup.
-fn deleted_while_loading() -> Restores {
-    let mut model = Restores::of(Shards::plain());
-    model.outcome = None;
-    model.add("back", None, &json!({}));
-    assert_eq!(model.settle(), "set aside, initiate rs0, load");
-    delete_and_apply_again(&mut model);
-    model
-}
-
-fn delete_and_apply_again(model: &mut Restores) {
-    let simulation = &mut model.all.simulation;
-    simulation.tier.status = None;
-    simulation.observed.pods.clear();
-    simulation
-        .observed
-        .children
-        .retain(|child| child.kind() == Kind::Secret);
-}
-
-#[test]
-fn an_undo_succeeds_if_the_database_is_deleted_while_its_nodes_start() {
-    let mut model = Restores::of(Shards::plain());
-    model.add("back", None, &json!({}));
-    model.settle();
-    model.add("undo", None, &json!({"from": {"oldData": "back"}}));
-    let is_starting = (0..60).any(|_| {
-        model.pass();
-        model.status().restore.unwrap().step == RestoreStep::Starting
-    });
-    assert!(is_starting);
-    model.pass();
-    delete_and_apply_again(&mut model);
-    model.settle();
-    let record = model.status().restore.unwrap();
-    assert_eq!((record.step, record.failure), (RestoreStep::Ended, None));
-    model.serves(false);
-}
-
-fn annotations_of_keys(model: &mut Restores) -> &mut BTreeMap<String, String> {
-    let mut children = model.all.simulation.observed.children.iter_mut();
-    let keys = children.find_map(|child| match child {
-        Object::Secret(secret) if secret.metadata.name.as_deref() == Some("hold-mongo-keys") => {
-            secret.metadata.annotations.as_mut()
-        }
-        _ => None,
-    });
-    keys.unwrap()
-}
-
-#[test]
-fn a_damaged_record_of_an_unfinished_restore_starts_no_node_until_its_fix_is_run() {
-    const RECORD: &str = "orlop.dev/unfinished-restore";
-    let mut model = deleted_while_loading();
-    model.all.simulation.observed.restores.clear();
-    let annotations = annotations_of_keys(&mut model);
-    annotations.get_mut(RECORD).unwrap().pop();
-    assert_eq!(model.settle(), "");
-    assert_eq!(model.all.simulation.observed.pods, []);
-    model.all.reports(
-        Reason::RestoreFailed,
-        &format!("kubectl annotate secret hold-mongo-keys {RECORD}-"),
-    );
-
-    annotations_of_keys(&mut model).remove(RECORD);
-    model.settle();
-    assert_ne!(model.all.simulation.observed.pods, []);
-    model.add("again", None, &json!({}));
-    model.outcome = Some("Complete");
-    assert!(model.settle().contains("load"));
-    model.serves(true);
-}
-
-#[test]
-fn a_database_that_was_deleted_during_a_restore_never_serves_half_of_the_backup() {
-    for keeps_restore in [true, false] {
-        let mut model = deleted_while_loading();
-        let restores = &mut model.all.simulation.observed.restores;
-        restores.retain(|_| keeps_restore);
-        // The next Job loads the backup from its start.
-        model
-            .all
-            .sets
-            .values_mut()
-            .for_each(|set| set.restores.clear());
-        model.outcome = Some("Complete");
-        let log = model.settle();
-        assert_eq!(
-            (log.contains("load"), log.contains("return")),
-            (keeps_restore, !keeps_restore),
-            "{log}"
-        );
-        model.serves(keeps_restore);
-        let keys = model.all.simulation.child(Kind::Secret, "hold-mongo-keys");
-        assert!(!keys.unwrap().to_string().contains("unfinished-restore"));
     }
 }
 

@@ -39,17 +39,12 @@ pub(crate) fn old_data_of(restore: &Restore) -> Option<&String> {
 
 /// The Restore for which a new database waits, so that no client sees it empty.
 ///
-/// An undo that is already accepted is from before the database was deleted and applied again. Its volumes have data,
-/// and only running nodes can tell on which of them the old data is.
+/// It does not wait for an undo. That needs kept volumes, which are not empty, and a refused one must not keep them
+/// from starting.
 pub(crate) fn awaited(observed: &Observed) -> Option<&Restore> {
-    observed
-        .restores
-        .iter()
-        .find(|restore| match phase(restore) {
-            Some(RestorePhase::Succeeded) => false,
-            Some(RestorePhase::Accepted) => old_data_of(restore).is_none(),
-            _ => true,
-        })
+    observed.restores.iter().find(|restore| {
+        phase(restore) != Some(RestorePhase::Succeeded) && old_data_of(restore).is_none()
+    })
 }
 
 /// The accepted Restores, the oldest first.

@@ -77,9 +77,21 @@ pub(super) fn has_member(claim: &str, observed: &Observed) -> bool {
 }
 
 /// Those of the claims that removed members have left.
-pub(super) fn without_member(claims: &[String], observed: &Observed) -> Vec<String> {
-    let left = claims.iter().filter(|claim| !has_member(claim, observed));
-    left.cloned().collect()
+///
+/// The StatefulSets of a replica set show its members. It has none if its database was applied again during the
+/// restore, and then its members are the declared ones.
+pub(super) fn of_removed_members(
+    claims: &[String],
+    mongodb: &ValidatedMongoDb,
+    observed: &Observed,
+) -> Vec<String> {
+    let sets = claims_by_set(mongodb, mongodb.shards).into_iter();
+    let declared: Vec<_> = sets
+        .filter(|set| !set.iter().any(|claim| has_member(claim, observed)))
+        .flat_map(|set| set.into_iter().take(mongodb.nodes.wanted.into()))
+        .collect();
+    let is_left = |claim: &&String| !has_member(claim, observed) && !declared.contains(*claim);
+    claims.iter().filter(is_left).cloned().collect()
 }
 
 /// Whether an empty claim has taken the name of one with the old data.

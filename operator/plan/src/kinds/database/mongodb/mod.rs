@@ -11,7 +11,6 @@ mod build;
 pub(super) mod external;
 mod files;
 mod group;
-mod interrupted;
 mod layout;
 mod plan;
 mod restoring;

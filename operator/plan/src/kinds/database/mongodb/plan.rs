@@ -6,14 +6,17 @@ use orlop_crds::{DatabaseTierStatus, Reason, RootCause};
 use serde_json::Value;
 
 use super::{
-    PASSWORD, Pass, ValidatedMongoDb, backups, binding, build, interrupted,
+    PASSWORD, Pass, ValidatedMongoDb, backups, binding, build,
     restoring::{self, Stage},
     sharding, status, steps,
 };
 use crate::{
     Kind, Object, ObjectName, Observed, Readiness, Report, Writes,
     engine::{present_reason, soon},
-    kinds::database::backup::{Backups, protection::Protection},
+    kinds::database::{
+        backup::{Backups, protection::Protection},
+        copies,
+    },
     kube::labels,
     program::job,
     protocols::mongodb::Part,
@@ -48,7 +51,7 @@ pub(in crate::kinds::database) fn plan(
     let pass = running.unwrap_or(declared);
 
     let mut status = status::of(declared);
-    let mut desired = before_nodes(declared, stage, &mut status);
+    let mut desired = before_nodes(declared, &mut status);
     let sets = stateful_sets(pass, running.is_some());
     let of_sets = Writes::new(sets.clone(), [], None::<&DatabaseTierStatus>, observed);
     let restarts = restarts::of(&of_sets, observed);
@@ -122,7 +125,7 @@ pub(in crate::kinds::database) fn plan(
 }
 
 /// The Secrets and the Service. It also sets the endpoint, which follows from the binding.
-fn before_nodes(pass: &Pass<'_>, stage: Stage<'_>, status: &mut DatabaseTierStatus) -> Desired {
+fn before_nodes(pass: &Pass<'_>, status: &mut DatabaseTierStatus) -> Desired {
     let tier = pass.tier();
     let entry = pass.set(
         status
@@ -137,7 +140,12 @@ fn before_nodes(pass: &Pass<'_>, stage: Stage<'_>, status: &mut DatabaseTierStat
         .and_then(|it| binding::endpoint(it.get(binding::URI)?));
     let mut objects = vec![
         pass.credentials.auth(tier).into(),
-        interrupted::with_copy(pass.keys.secret(tier), stage).into(),
+        copies::add_to(
+            pass.keys.secret(tier),
+            &pass.mongodb.recorded,
+            pass.observed,
+        )
+        .into(),
     ];
     objects.extend(entries.map(|it| tier::binding(tier, it).into()));
     objects.push(tier::headless(tier, None, &build::PORTS).into());

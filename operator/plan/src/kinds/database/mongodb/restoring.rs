@@ -23,7 +23,6 @@ use serde_json::json;
 use super::{
     Pass, ValidatedMongoDb, backups,
     files::{self, Tasks},
-    interrupted::Unfinished,
     layout,
 };
 use crate::{
@@ -47,8 +46,6 @@ pub(super) enum Stage<'a> {
     Serving,
     /// A new database waits for its Restore, so that no client sees it empty.
     Held(&'a Restore),
-    /// The database has found an interrupted restore, and records it first.
-    Interrupted(Unfinished<'a>),
     Restoring(&'a RestoreRecord),
 }
 
@@ -62,9 +59,6 @@ impl<'a> Stage<'a> {
         {
             return Self::Restoring(record);
         }
-        if let Some(unfinished) = Unfinished::find(mongodb, observed) {
-            return Self::Interrupted(unfinished);
-        }
         let is_new =
             mongodb.recorded.primary.is_none() && !nodes(observed).any(pod_status::is_ready);
         restores::awaited(observed)
@@ -75,7 +69,7 @@ impl<'a> Stage<'a> {
     pub(super) const fn step(self) -> Option<RestoreStep> {
         match self {
             Self::Restoring(record) => Some(record.step),
-            Self::Serving | Self::Held(_) | Self::Interrupted(_) => None,
+            Self::Serving | Self::Held(_) => None,
         }
     }
 
@@ -172,11 +166,11 @@ pub(super) fn advance(pass: &Pass<'_>, stage: Stage<'_>, is_settled: bool) -> Pr
             let mut claims = data.volumes.iter();
             !claims.all(|claim| files::is_replaced(claim, data, pass.observed))
         });
-        progress.discard(pass);
-        match stage {
-            Stage::Interrupted(unfinished) => unfinished.record(),
-            _ => begin(pass, &progress.old_data).or_else(|| recorded.restore.clone()),
+        // A database that was applied again has no members yet, whose volumes a Job could reach.
+        if pass.observed.stateful_sets().next().is_some() {
+            progress.discard(pass);
         }
+        begin(pass, &progress.old_data).or_else(|| recorded.restore.clone())
     };
     // The log of a failed Job stays as long as its Restore.
     let failed = record
@@ -191,7 +185,6 @@ pub(super) fn cause(pass: &Pass<'_>, stage: Stage<'_>) -> Option<RootCause> {
     let record = match stage {
         Stage::Serving => return None,
         Stage::Held(restore) => return Some(restores::held(pass.tier(), restore)),
-        Stage::Interrupted(unfinished) => return Some(unfinished.cause(pass.tier())),
         Stage::Restoring(record) => record,
     };
     let step = match record.step {
@@ -228,10 +221,8 @@ fn begin(pass: &Pass<'_>, old_data: &[OldData]) -> Option<RestoreRecord> {
     if has_run {
         (record.step, record.result) = (RestoreStep::Ended, Some(restores::HAS_RUN.to_owned()));
     } else if earlier.is_some() && record.brings_back.is_none() {
-        (record.step, record.failure) = (
-            RestoreStep::Ended,
-            Some("the database has no record of that old data, for example because it was deleted and applied again".to_owned()),
-        );
+        let failure = "the database no longer has a record of that old data";
+        (record.step, record.failure) = (RestoreStep::Ended, Some(failure.to_owned()));
     }
     Some(record)
 }
@@ -305,7 +296,7 @@ impl Progress {
                 .extend((!record.volumes.is_empty()).then(|| OldData {
                     restore: record.name.clone(),
                     volumes: record.volumes.clone(),
-                    outdated: files::without_member(&record.volumes, observed),
+                    outdated: files::of_removed_members(&record.volumes, pass.mongodb, observed),
                     uid: Some(record.uid.clone()),
                     set_aside_at: Some(Time(whole_second(pass.now))),
                     ..OldData::default()

@@ -59,7 +59,7 @@ pub(super) fn advance(view: &View<'_>) -> (Option<RestoreRecord>, Option<CatchUp
     }
 }
 
-/// Whether an undo waits until the status names the node with its old data, as after the database was applied again.
+/// Whether an undo waits until the status names the node with its old data, as after the loss of all records.
 /// It goes on and fails when all nodes run, and none has that data.
 fn awaits_node_with_old_data(view: &View<'_>, restore: &Restore) -> bool {
     let Some(name) = old_data_of(restore) else {
