@@ -1,26 +1,34 @@
-//! The queue `jobs` of the fixtures `broker` and `worker-pool`.
+//! The queue `jobs` of the fixtures `broker` and `worker-pool`, and a stream beside it.
 
-use std::net::SocketAddr;
+use std::{collections::BTreeSet, net::SocketAddr, ops::Range, time::Duration};
 
 use anyhow::{Context as _, Result, ensure};
-use futures::future::try_join_all;
+use futures::{StreamExt as _, future::try_join_all};
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use lapin::{
-    BasicProperties, Confirmation, Connection, ConnectionProperties,
-    options::{BasicPublishOptions, ConfirmSelectOptions, QueueDeclareOptions, QueueDeleteOptions},
+    BasicProperties, Channel, Confirmation, Connection, ConnectionProperties,
+    options::{
+        BasicAckOptions, BasicConsumeOptions, BasicPublishOptions, BasicQosOptions,
+        ConfirmSelectOptions, QueueDeclareOptions, QueueDeleteOptions,
+    },
     types::{AMQPValue, FieldTable},
     uri::AMQPUri,
 };
+use tokio::time::timeout;
 
 use crate::{Metrics, TestNamespace, get};
 
 const BROKER: &str = "broker";
 const QUEUE: &str = "jobs";
+const STREAM: &str = "history";
+/// Longest wait for the next message of a stream.
+const DELIVERED_WITHIN: Duration = Duration::from_secs(10);
 const METRICS_PORT: u16 = 15692;
 /// Delivery mode of messages that the broker writes to disk.
 const PERSISTENT: u8 = 2;
 
 /// Connection to the queue.
+#[derive(Clone)]
 pub struct JobQueue {
     uri: AMQPUri,
     metrics: SocketAddr,
@@ -55,36 +63,15 @@ impl JobQueue {
         })
     }
 
-    /// Declares a stream beside the queue, and deletes it again.
-    ///
-    /// # Errors
-    /// When the broker refuses one of the two, as it does if its coordinator of streams has no majority.
-    pub async fn try_a_stream(&self) -> Result<()> {
-        let connection =
-            Connection::connect_uri(self.uri.clone(), ConnectionProperties::default()).await?;
-        let channel = connection.create_channel().await?;
-        let mut arguments = FieldTable::default();
-        arguments.insert(
-            "x-queue-type".into(),
-            AMQPValue::LongString("stream".into()),
-        );
-        channel
-            .queue_declare("history".into(), QueueDeclareOptions::durable(), arguments)
-            .await?;
-        channel
-            .queue_delete("history".into(), QueueDeleteOptions::default())
-            .await?;
-        Ok(connection.close(200, "done".into()).await?)
-    }
-
-    /// The queue with the metrics of one node of a cluster.
+    /// The queue through one node of a cluster, and with the metrics of that node.
     ///
     /// # Errors
     /// When the node has no address.
     pub fn on_node(mut self, node: &Pod) -> Result<Self> {
         let address = node.status.as_ref().and_then(|it| it.pod_ip.as_ref());
-        self.metrics
-            .set_ip(address.context("the node has no address")?.parse()?);
+        let address = address.context("the node has no address")?;
+        self.metrics.set_ip(address.parse()?);
+        self.uri.authority.host.clone_from(address);
         Ok(self)
     }
 
@@ -94,33 +81,64 @@ impl JobQueue {
     /// # Errors
     /// When the broker does not confirm a job.
     pub async fn publish(&self, durations: impl IntoIterator<Item = usize>) -> Result<()> {
+        let (_connection, channel) = self.connect().await?;
+        publish(&channel, QUEUE, durations).await
+    }
+
+    /// Declares a new stream beside the queue, and deletes it again.
+    ///
+    /// # Errors
+    /// When the broker refuses one of the two, as it does if its coordinator of streams has no majority.
+    pub async fn try_a_stream(&self) -> Result<()> {
+        let (_connection, channel) = self.connect().await?;
+        declare_stream(&channel, "scratch").await?;
+        let options = QueueDeleteOptions::default();
+        channel.queue_delete("scratch".into(), options).await?;
+        Ok(())
+    }
+
+    /// Appends numbers to the stream `history`, and declares it if necessary.
+    ///
+    /// # Errors
+    /// When the broker does not confirm one.
+    pub async fn append_to_stream(&self, numbers: Range<usize>) -> Result<()> {
+        let (_connection, channel) = self.connect().await?;
+        declare_stream(&channel, STREAM).await?;
+        publish(&channel, STREAM, numbers).await
+    }
+
+    /// Reads the stream `history` from its beginning until it has seen these numbers.
+    ///
+    /// # Errors
+    /// When the node refuses the consumer, or a number does not arrive.
+    pub async fn stream_has(&self, numbers: Range<usize>) -> Result<()> {
+        let (_connection, channel) = self.connect().await?;
+        channel.basic_qos(100, BasicQosOptions::default()).await?;
+        let (options, from) = (
+            BasicConsumeOptions::default(),
+            argument("x-stream-offset", "first"),
+        );
+        let mut consumer = channel
+            .basic_consume(STREAM.into(), "".into(), options, from)
+            .await?;
+        let mut missing: BTreeSet<_> = numbers.collect();
+        while !missing.is_empty() {
+            let next = timeout(DELIVERED_WITHIN, consumer.next()).await;
+            let next =
+                next.with_context(|| format!("the stream lacks {} numbers", missing.len()))?;
+            let message = next.context("the consumer was cancelled")??;
+            missing.remove(&str::from_utf8(&message.data)?.parse()?);
+            message.ack(BasicAckOptions::default()).await?;
+        }
+        Ok(())
+    }
+
+    /// The channel ends when its connection is dropped.
+    async fn connect(&self) -> Result<(Connection, Channel)> {
         let properties = ConnectionProperties::default();
         let connection = Connection::connect_uri(self.uri.clone(), properties).await?;
         let channel = connection.create_channel().await?;
-        channel
-            .confirm_select(ConfirmSelectOptions::default())
-            .await?;
-        let channel = &channel;
-        let published = durations.into_iter().map(|millis| async move {
-            let options = BasicPublishOptions {
-                mandatory: true,
-                ..BasicPublishOptions::default()
-            };
-            let properties = BasicProperties::default().with_delivery_mode(PERSISTENT);
-            let millis = millis.to_string();
-            let confirm = channel.basic_publish(
-                "".into(),
-                QUEUE.into(),
-                options,
-                millis.as_bytes(),
-                properties,
-            );
-            let confirmation = confirm.await?.await?;
-            ensure!(confirmation == Confirmation::Ack(None), "{confirmation:?}");
-            Ok(())
-        });
-        try_join_all(published).await?;
-        Ok(())
+        Ok((connection, channel))
     }
 
     /// Value of a counter or gauge of the broker, summed over all queues.
@@ -145,4 +163,50 @@ impl JobQueue {
         ensure!(redelivered == 0, "{redelivered} jobs were delivered again");
         Ok(())
     }
+}
+
+/// Publishes each number as a message, and waits until the broker has confirmed all.
+async fn publish(
+    channel: &Channel,
+    queue: &str,
+    numbers: impl IntoIterator<Item = usize>,
+) -> Result<()> {
+    channel
+        .confirm_select(ConfirmSelectOptions::default())
+        .await?;
+    let published = numbers.into_iter().map(|number| async move {
+        let options = BasicPublishOptions {
+            mandatory: true,
+            ..BasicPublishOptions::default()
+        };
+        let properties = BasicProperties::default().with_delivery_mode(PERSISTENT);
+        let body = number.to_string();
+        let confirm = channel.basic_publish(
+            "".into(),
+            queue.into(),
+            options,
+            body.as_bytes(),
+            properties,
+        );
+        let confirmation = confirm.await?.await?;
+        ensure!(confirmation == Confirmation::Ack(None), "{confirmation:?}");
+        Ok(())
+    });
+    try_join_all(published).await?;
+    Ok(())
+}
+
+async fn declare_stream(channel: &Channel, name: &str) -> Result<()> {
+    let (options, kind) = (
+        QueueDeclareOptions::durable(),
+        argument("x-queue-type", "stream"),
+    );
+    channel.queue_declare(name.into(), options, kind).await?;
+    Ok(())
+}
+
+fn argument(name: &str, value: &str) -> FieldTable {
+    let mut arguments = FieldTable::default();
+    arguments.insert(name.into(), AMQPValue::LongString(value.into()));
+    arguments
 }

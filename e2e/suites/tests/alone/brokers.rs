@@ -15,6 +15,8 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 const OUTAGE: Duration = Duration::from_mins(1);
+/// Messages that a stream gets at each size of its broker.
+const STREAM_BATCH: usize = 200;
 /// A killed operator waits for the Lease of its predecessor at each step.
 const CHANGED_WITHIN: Duration = Duration::from_mins(10);
 
@@ -36,17 +38,28 @@ async fn rabbitmq_grows_and_shrinks_under_load_with_the_operator_killed_at_each_
 {
     in_namespace("broker-sizes", async |namespace| {
         let mut run = Run::start(namespace, "rabbitmq", 1).await?;
+        let queue = JobQueue::of_broker(namespace, "app-mq").await?;
+        let mut appended = STREAM_BATCH;
+        queue.append_to_stream(0..appended).await?;
         // The last step uses the volumes of removed nodes again.
         for nodes in [3, 5, 3, 1, 3] {
             run.change("nodes", json!(nodes), &format!("to-{nodes}-nodes"))
                 .await?;
-            let pods = broker_nodes(namespace).await?.len();
-            ensure!(pods == nodes, "{pods} pods exist");
-            let queue = JobQueue::of_broker(namespace, "app-mq").await?;
+            let pods = broker_nodes(namespace).await?;
+            ensure!(pods.len() == nodes, "{} pods exist", pods.len());
             eventually(WAIT_MAX, "streams work", async || {
-                queue.try_a_stream().await
+                queue.try_a_stream().await?;
+                queue
+                    .append_to_stream(appended..appended + STREAM_BATCH)
+                    .await
             })
             .await?;
+            appended += STREAM_BATCH;
+            for pod in pods {
+                let what = format!("{} delivers the whole stream", pod.name_any());
+                let queue = queue.clone().on_node(&pod)?;
+                eventually(WAIT_MAX, what, async || queue.stream_has(0..appended).await).await?;
+            }
         }
         run.finish().await
     })

@@ -61,6 +61,11 @@ pub struct Cluster {
 impl Cluster {
     /// A copy that is seen in fewer polls may be about to become a member.
     pub const STRAY_POLLS: u8 = 3;
+
+    pub(crate) fn streams(&self) -> impl Iterator<Item = &Placement> {
+        let placements = self.placements.iter();
+        placements.filter(|placement| placement.kind == QueueKind::Stream)
+    }
 }
 
 /// The nodes that have the messages of a queue.
@@ -80,7 +85,6 @@ pub enum QueueKind {
 }
 
 impl Placement {
-    /// Only a quorum queue can move to other nodes.
     #[must_use]
     pub fn is_quorum(&self) -> bool {
         self.kind == QueueKind::Quorum

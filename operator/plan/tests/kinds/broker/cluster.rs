@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::SignedDuration;
-use orlop_crds::Reason;
+use orlop_crds::{CommonStatus as _, Reason};
 use orlop_plan::{
     Action, Kind, Object, Write,
     broker::{
@@ -41,6 +41,8 @@ struct World {
     dice: Dice,
     /// Chance in a thousand that the operator stops before a write. Nodes crash an eighth as often.
     faults: usize,
+    /// Whether the Jobs that add or delete copies of streams fail, as they do while a copy is behind.
+    are_streams_behind: bool,
 }
 
 fn host(set: &str) -> String {
@@ -69,7 +71,19 @@ impl World {
             restarted: Vec::new(),
             dice: Dice::new(seed),
             faults,
+            are_streams_behind: false,
         }
+    }
+
+    /// Adds a queue `legacy` that a client has declared on one node.
+    fn declare(&mut self, kind: QueueKind, node: &str) {
+        self.cluster.placements.push(Placement {
+            vhost: "orlop".to_owned(),
+            queue: "legacy".to_owned(),
+            kind,
+            nodes: [host(node)].into(),
+        });
+        self.observe();
     }
 
     fn resize(&mut self, nodes: i32) -> &mut Self {
@@ -91,6 +105,14 @@ impl World {
     /// One pass of the operator, and three seconds of the nodes. Returns whether the pass did nothing.
     fn step(&mut self) -> bool {
         let plan = self.simulation.plan();
+        let recorded = self.simulation.tier.status.as_ref().unwrap().pruning();
+        let decided = plan.status.pruning().iter();
+        for set in
+            decided.filter(|object| object.kind == "StatefulSet" && !recorded.contains(object))
+        {
+            let is_member = self.cluster.members.contains(&host(&set.name));
+            assert!(!is_member, "{} has not left", set.name);
+        }
         let status = Some(plan.status);
         let is_idle = plan.writes.is_empty()
             && plan.actions.is_empty()
@@ -114,7 +136,13 @@ impl World {
         if is_killed {
             self.simulation.observed.snapshots.rabbitmq = None;
         }
-        is_idle && self.nodes.values().all(|it| *it == Node::InSync)
+        let has_job = self
+            .simulation
+            .observed
+            .children
+            .iter()
+            .any(|child| child.kind() == Kind::Job);
+        is_idle && !has_job && self.nodes.values().all(|it| *it == Node::InSync)
     }
 
     fn write(&mut self, write: Write) {
@@ -135,9 +163,11 @@ impl World {
         if let Write::Delete { .. } = write {
             children.retain(|it| it.name() != target);
             if target.kind == Kind::StatefulSet {
+                // It may have restarted and joined again since the decision. Then it must start and leave once more.
+                let mut queues = self.cluster.placements.iter();
                 assert!(
-                    !self.cluster.members.contains(&host(name)),
-                    "{name} has not left"
+                    !queues.any(|queue| queue.nodes.contains(&host(name))),
+                    "{name} has queues"
                 );
                 self.nodes.remove(name);
             }
@@ -224,7 +254,8 @@ impl World {
     }
 
     fn assert_majorities(&self) {
-        for Placement { queue, nodes, .. } in &self.cluster.placements {
+        let placements = self.cluster.placements.iter();
+        for Placement { queue, nodes, .. } in placements.filter(|queue| queue.is_quorum()) {
             let complete = nodes.intersection(&self.hosts(Node::InSync)).count();
             assert!(
                 complete > nodes.len() / 2,
@@ -234,7 +265,7 @@ impl World {
         }
     }
 
-    /// Nodes start, copy messages and crash. A Job cleans its node, or lets it leave the cluster.
+    /// Nodes start, copy messages and crash. A Job cleans its node, changes its streams, or lets it leave the cluster.
     fn run_nodes(&mut self) {
         let leaving = self.run_job();
         for (name, state) in &mut self.nodes {
@@ -260,16 +291,31 @@ impl World {
             Object::Job(job) if job.status.is_none() => Some(job),
             _ => None,
         })?;
-        let complete = json!({"conditions": [{"type": "Complete", "status": "True"}]});
-        job.status = serde_json::from_value(complete).unwrap();
         let text = serde_json::to_string(job).unwrap();
+        let is_for_streams = text.contains("_replica(");
+        let fails = is_for_streams && self.are_streams_behind;
+        let end = if fails { "Failed" } else { "Complete" };
+        let status = json!({"conditions": [{"type": end, "status": "True"}]});
+        job.status = serde_json::from_value(status).unwrap();
         let Some(name) = self.nodes.keys().rfind(|it| text.contains(&host(it))) else {
             panic!("the Job names no node: {text}");
         };
+        if is_for_streams {
+            let placements = self.cluster.placements.iter_mut();
+            for stream in placements.filter(|queue| queue.kind == QueueKind::Stream && !fails) {
+                if text.contains("add_replica") {
+                    stream.nodes.insert(host(name));
+                } else {
+                    stream.nodes.remove(&host(name));
+                    assert!(stream.nodes.contains(&host("hold")), "{stream:?} is lost");
+                }
+            }
+            return None;
+        }
         self.cluster
             .strays
             .retain(|(node, _), _| *node != host(name));
-        if text.contains("force_delete_server") {
+        if !text.contains("stop_app") {
             return None;
         }
         let has_queue = |it: &Placement| it.nodes.contains(&host(name));
@@ -324,6 +370,7 @@ fn a_broker_grows_and_shrinks_without_a_restart_while_the_operator_and_nodes_cra
     for seed in 0..4 {
         println!("seed {seed}");
         let mut world = World::new(seed, 100);
+        world.declare(QueueKind::Stream, "hold");
         for nodes in [3, 5, 3, 1] {
             world.resize(nodes).settle();
             world.assert_size(nodes.try_into().unwrap());
@@ -407,34 +454,47 @@ fn no_node_may_be_evicted_while_another_one_copies_messages() {
 }
 
 #[test]
-fn a_classic_queue_or_a_stream_is_named_and_keeps_its_node_from_being_removed() {
-    for nodes in [
-        &["hold-mq2"][..],
-        &["hold-mq1"],
-        &["hold", "hold-mq1", "hold-mq2"],
-    ] {
+fn a_classic_queue_is_named_and_keeps_its_node_from_being_removed() {
+    for node in ["hold-mq2", "hold-mq1"] {
         let mut world = World::new(0, 0);
         world.resize(3).settle();
-        world.cluster.placements.push(Placement {
-            vhost: "orlop".to_owned(),
-            queue: "legacy".to_owned(),
-            kind: QueueKind::Stream,
-            nodes: nodes.iter().map(|node| host(node)).collect(),
-        });
-        world.observe();
+        world.declare(QueueKind::Classic, node);
         world.step();
         let (_, message) = world.simulation.ready();
-        assert!(message.contains("loss of a node: 'legacy'"), "{message}");
-        let lacks_copies = message.contains("give them a copy there: 'legacy'");
-        assert_eq!(lacks_copies, nodes.len() < 3, "{message}");
+        assert!(
+            message.contains("loss of their node: 'legacy'"),
+            "{message}"
+        );
         world.resize(1).step();
         let (reason, message) = world.simulation.ready();
         assert_eq!(reason, Reason::ResizeBlocked);
-        assert!(message.contains("'legacy' is no quorum queue"), "{message}");
+        assert!(message.contains("'legacy' is a classic queue"), "{message}");
         world.cluster.placements.pop();
         world.settle();
         world.assert_size(1);
     }
+}
+
+#[test]
+fn a_stream_that_cannot_be_copied_holds_up_only_a_shrink() {
+    let mut world = World::new(0, 0);
+    world.resize(3).settle();
+    world.declare(QueueKind::Stream, "hold-mq2");
+    world.are_streams_behind = true;
+    super::rabbitmq(&mut world.simulation).image = Some("acme/rabbit:5".to_owned());
+    for (nodes, expected) in [(3, Reason::Available), (1, Reason::Progressing)] {
+        world.resize(nodes);
+        for _ in 0..STEPS_MAX / 4 {
+            world.step();
+        }
+        let (reason, message) = world.simulation.ready();
+        assert_eq!(reason, expected, "{message}");
+        assert!(message.contains("'legacy'"), "{message}");
+        assert_eq!((world.restarted.len(), world.nodes.len()), (3, 3));
+    }
+    world.are_streams_behind = false;
+    world.settle();
+    world.assert_size(1);
 }
 
 #[test]

@@ -61,12 +61,15 @@ const TASK_TIMEOUT: Duration = Duration::from_secs(180);
 /// `reset` also deletes its data, so that its volume can join again later. The node must run, because one
 /// of two nodes is no majority.
 ///
-/// The coordinator of streams has members of its own, and forgets a node only later and by a majority. So the
-/// first node `$1` becomes its only member when the second one leaves, or no stream would ever work again. This
-/// comes after the stop, because the coordinator takes a running node back. If it fails, the node must still leave.
+/// The coordinator of streams has members of its own, and `reset` keeps that of the node. With this outdated member,
+/// the node would refuse consumers of streams when it returns. So the member is deleted first, and the node stops at
+/// once, because the coordinator takes a running node back. If the coordinator has no majority for that, the first node
+/// `$1` becomes its only member when the second one leaves. The node must still leave if these two commands fail.
 pub(super) const LEAVE: Task = Task {
     name: "leave",
-    script: r#"rabbitmqctl --node "$0" stop_app || exit
+    script: r#"rabbitmqctl --node "$0" eval 'Forgotten = catch rabbit_stream_coordinator:forget_node(node()),
+  {Forgotten, catch ra:force_delete_server(coordination, {rabbit_stream_coordinator, node()}), rabbit:stop()}.'
+rabbitmqctl --node "$0" stop_app || exit
 rabbitmqctl --node "$1" eval '[ra_server_proc:force_shrink_members_to_current_member({rabbit_stream_coordinator, node()})
   || is_pid(whereis(rabbit_stream_coordinator)), length(rabbit_nodes:list_members()) =< 2].'
 rabbitmqctl --node "$0" reset"#,
@@ -79,6 +82,36 @@ pub(super) const CLEAN: Task = Task {
   || Queue <- rabbit_amqqueue:list_by_type(rabbit_quorum_queue),
      {Name, _} = Leader <- [amqqueue:get_pid(Queue)], is_pid(whereis(Name)),
      {ok, Members, _} <- [ra:members(Leader)], not lists:member({Name, node()}, Members)].'"#,
+};
+
+/// Gives each stream a copy on the node `$0`. RabbitMQ refuses that while another copy of the stream is behind.
+pub(super) const ADD_STREAMS: Task = Task {
+    name: "copy",
+    script: r#"rabbitmqctl --node "$0" eval '[] = [{Name, Result}
+  || Stream <- rabbit_amqqueue:list_by_type(rabbit_stream_queue),
+     not lists:member(node(), maps:get(nodes, amqqueue:get_type_state(Stream))),
+     {resource, Vhost, queue, Name} <- [amqqueue:get_name(Stream)],
+     Result <- [rabbit_stream_queue:add_replica(Vhost, Name, node())], Result =/= ok].'"#,
+};
+
+/// Deletes the copies of streams on the node `$0`.
+///
+/// RabbitMQ does not check that another copy has all messages, and a new copy counts from its first moment. So the
+/// script notes the time of the last message of each stream, and deletes a copy only if all others have reached that
+/// time two seconds later. Newer messages are confirmed by a majority of the copies.
+pub(super) const DROP_STREAMS: Task = Task {
+    name: "drop",
+    script: r#"rabbitmqctl --node "$0" eval 'Nodes = fun(Stream) -> maps:get(nodes, amqqueue:get_type_state(Stream)) end,
+Reached = fun(Stream, Node) ->
+  element(2, maps:get(Node, osiris_writer:query_replication_state(amqqueue:get_pid(Stream)), {-1, -1})) end,
+Ends = [{Stream, Reached(Stream, node(amqqueue:get_pid(Stream)))}
+  || Stream <- rabbit_amqqueue:list_by_type(rabbit_stream_queue), lists:member(node(), Nodes(Stream))],
+timer:sleep(2000),
+[] = [{Name, Result} || {Stream, End} <- Ends, {resource, Vhost, queue, Name} <- [amqqueue:get_name(Stream)],
+  Result <- [case [Node || Node <- Nodes(Stream) -- [node()], Reached(Stream, Node) < End] of
+    [] -> rabbit_stream_queue:delete_replica(Vhost, Name, node());
+    Behind -> {behind, Behind}
+  end], Result =/= ok].'"#,
 };
 
 /// A change of a node for which the management interface has no call.

@@ -9,8 +9,11 @@
 //! RabbitMQ first starts a copy and then makes it a member. If the operator or a node stops in between, the
 //! *stray* copy stays, and the queue can never get a member on that node. A Job deletes it.
 //!
-//! **Removal.** It begins while all nodes are in sync and every queue has members on the nodes that stay.
-//! The queues give up their members on the node, a Job lets the node leave, and then its pod is deleted.
+//! **Streams.** A node refuses the consumers of a stream of which it has no copy. So each stream gets one on every
+//! node too. The management interface has no call for that, so Jobs add and delete these copies.
+//!
+//! **Removal.** It begins while all nodes are in sync, and every queue and stream is on the nodes that stay.
+//! They give up their copies on the node, a Job lets the node leave, and then its pod is deleted.
 //! Its claim stays, and is marked as empty until the node is added again. Otherwise a broker that is deleted
 //! and applied again would start all such nodes together.
 
@@ -20,7 +23,7 @@ use crate::{
     kinds::broker::status::Pass,
     protocols::rabbitmq::{
         action::{Action, Member},
-        reading::{BrokerReading, Cluster, Placement},
+        reading::{BrokerReading, Cluster, Placement, QueueKind},
     },
     tier::{is_emptied, nodes::Nodes},
 };
@@ -52,6 +55,10 @@ pub(super) enum Step {
     ChangeQueues(Vec<Action>),
     /// The stray copies on the node with this index are deleted.
     Clean(u8),
+    /// The node with this index lacks a copy of this stream, and maybe of others.
+    AddStreams(u8, String),
+    /// The last node still has a copy of this stream, and maybe of others.
+    DropStreams(String),
     /// The last node has no queues, and leaves the cluster.
     Leave,
     /// The last node has left, and its pod is deleted.
@@ -63,6 +70,16 @@ pub(super) enum Step {
     },
     /// The nodes with these indices serve clients, but belong to another cluster than the others.
     Split(Vec<u8>),
+}
+
+impl Step {
+    /// The stream that the step waits for. Its Job fails while a copy is behind, and is repeated.
+    pub(super) fn stream(&self) -> Option<&str> {
+        match self {
+            Self::AddStreams(_, stream) | Self::DropStreams(stream) => Some(stream),
+            _ => None,
+        }
+    }
 }
 
 impl Members {
@@ -85,6 +102,16 @@ impl Members {
     /// Number of nodes without the one that is being removed.
     pub(super) fn staying(self) -> u8 {
         self.count - u8::from(self.is_removing)
+    }
+
+    /// Whether the cluster is as declared, except for copies of streams. One damaged stream must neither make the
+    /// broker unready nor keep its nodes from restarting.
+    pub(super) fn are_settled(self, nodes: &Nodes, step: &Step) -> bool {
+        match step {
+            Step::None => true,
+            Step::AddStreams(..) => self.count == nodes.wanted && !self.is_removing,
+            _ => false,
+        }
     }
 
     /// Whether the nodes that stay run and have nearly all messages of their queues.
@@ -140,9 +167,18 @@ impl Members {
         if let Some(index) = (0..self.staying()).find(has_stray) {
             return Step::Clean(index);
         }
-        let added = missing_members(cluster, nodes, self.staying().min(nodes.wanted));
+        let lasting = self.staying().min(nodes.wanted);
+        let added = missing_members(cluster, nodes, lasting);
         if !added.is_empty() {
             return Step::ChangeQueues(added);
+        }
+        let add_streams = |index| {
+            let (host, mut streams) = (nodes.host(index), cluster.streams());
+            let missing = streams.find(|stream| !stream.nodes.contains(&host))?;
+            Some(Step::AddStreams(index, missing.queue.clone()))
+        };
+        if let Some(step) = (0..lasting).find_map(add_streams) {
+            return step;
         }
         if self.count == nodes.wanted && !self.is_removing {
             return Step::None;
@@ -187,13 +223,13 @@ impl Members {
         // The first removal waits until all further ones are possible too, because two nodes survive no loss.
         let first = if self.is_removing { last } else { nodes.wanted };
         let leaving: Vec<_> = (first..self.count).map(|index| nodes.host(index)).collect();
-        // A classic queue would be lost. A stream would still count that node, and could lose its majority.
         let is_fixed = |queue: &&Placement| {
-            !queue.is_quorum() && leaving.iter().any(|host| queue.nodes.contains(host))
+            queue.kind == QueueKind::Classic
+                && leaving.iter().any(|host| queue.nodes.contains(host))
         };
         if let Some(fixed) = cluster.placements.iter().find(is_fixed) {
             let cause = format!(
-                "queue '{}' is no quorum queue, so Orlop cannot move it off a node that would be removed",
+                "queue '{}' is a classic queue, so Orlop cannot move it off a node that would be removed",
                 fixed.queue
             );
             return Step::Blocked(
@@ -209,6 +245,12 @@ impl Members {
                 is_removing: true,
                 ..self
             });
+        }
+        if let Some(stream) = cluster
+            .streams()
+            .find(|stream| stream.nodes.contains(&host))
+        {
+            return Step::DropStreams(stream.queue.clone());
         }
         let queues = cluster.placements.iter();
         let removed = queues

@@ -127,15 +127,16 @@ fn with_nodes(pass: Pass<'_>, nodes: &Nodes, queues: &[DeclaredQueue]) -> Hosted
     };
     let mut writes = writes(pass, &builder, members, &step, replication);
     // The recorded replication is not enough to stop a node, because it may be old.
-    let may_stop_one =
-        step == Step::None && reading.is_some_and(|it| members.are_complete(&nodes, it));
+    let is_settled = members.are_settled(&nodes, &step);
+    let may_stop_one = is_settled && reading.is_some_and(|it| members.are_complete(&nodes, it));
     let is_restarting = nodes.restart_one(&mut writes, may_stop_one, credentials, observed);
-    let is_behind =
-        step == Step::None && snapshot.is_some() && replication == Some(Replication::Incomplete);
-    let change = status::of_members(pass, &nodes, members, &step).or_else(|| {
+    let change = if is_settled {
+        let is_behind = snapshot.is_some() && replication == Some(Replication::Incomplete);
         let detail = "a node does not answer, or still copies messages";
         is_behind.then(|| pass.cause(Reason::Degraded, detail))
-    });
+    } else {
+        Some(status::of_members(pass, &nodes, members, &step))
+    };
     let next = if let Step::Record(next) = step {
         next
     } else {
@@ -192,18 +193,21 @@ fn writes(
             .into()
     }));
     // A Job that has succeeded is deleted. It runs again if it is still due, such as after its node
-    // has joined the cluster again.
-    let jobs = pass.observed.jobs();
-    let (succeeded, others): (Vec<_>, Vec<_>) =
-        jobs.partition(|it| job::result(it, pass.observed) == Some(Ok(())));
+    // has joined the cluster again. A failed Job stays for the user, unless the step waits for a stream.
+    let (ended, others): (Vec<_>, Vec<_>) = pass.observed.jobs().partition(|job| {
+        let result = job::result(job, pass.observed);
+        result.is_some_and(|result| result.is_ok() || step.stream().is_some())
+    });
     let task = match step {
         Step::Leave => Some((build::LEAVE, last)),
         Step::Clean(index) => Some((build::CLEAN, *index)),
+        Step::AddStreams(index, _) => Some((build::ADD_STREAMS, *index)),
+        Step::DropStreams(_) => Some((build::DROP_STREAMS, last)),
         _ => None,
     };
     let due = task
         .iter()
-        .filter(|_| succeeded.is_empty() && others.is_empty());
+        .filter(|_| ended.is_empty() && others.is_empty());
     objects.extend(due.map(|(task, index)| builder.job(task, *index).into()));
     let running = others
         .into_iter()

@@ -12,7 +12,7 @@ use crate::{
     ReadFailure, Readiness,
     kinds::broker::{auth_name, counts::Counts, status::Pass},
     program::job,
-    protocols::rabbitmq::reading::{Alarm, BrokerReading, QueueKind},
+    protocols::rabbitmq::reading::{Alarm, BrokerReading, Cluster, Placement, QueueKind},
     tier::nodes::Nodes,
 };
 
@@ -58,32 +58,13 @@ pub(super) fn of_answer(
         Some(_) => "no longer declared, and kept",
         None => "declared earlier or by another application, and kept",
     };
-    let placements = reading
-        .cluster
-        .iter()
-        .flat_map(|cluster| &cluster.placements);
-    let of_other_types = placements.filter(|placement| !placement.is_quorum());
-    let node_count = reading
-        .cluster
-        .as_ref()
-        .map_or(0, |cluster| cluster.members.len());
-    let partial_streams = of_other_types.clone().filter(|placement| {
-        placement.kind == QueueKind::Stream && placement.nodes.len() < node_count
-    });
     let declared = format!(
-        "queues declared: {declared}{}{}{}{}{}",
-        remark(
-            "streams that refuse consumers on some nodes until you give them a copy there",
-            &partial_streams
-                .map(|placement| placement.queue.clone())
-                .collect()
-        ),
-        remark(
-            "classic queues or streams, which may not survive the loss of a node",
-            &of_other_types
-                .map(|placement| placement.queue.clone())
-                .collect()
-        ),
+        "queues declared: {declared}{}{}{}{}",
+        reading
+            .cluster
+            .as_ref()
+            .map(weak_queues)
+            .unwrap_or_default(),
         remark(undeclared, &difference.undeclared),
         remark(
             "still with the delays or the `keep` of an earlier or another manifest",
@@ -114,22 +95,37 @@ fn failed_poll(pass: Pass<'_>, failure: &ReadFailure) -> RootCause {
     ))
 }
 
+/// Remarks on the queues that are not on all nodes, and do not count for `status.replication`.
+fn weak_queues(cluster: &Cluster) -> String {
+    let name = |placement: &Placement| placement.queue.clone();
+    let partial = cluster
+        .streams()
+        .filter(|stream| !stream.nodes.is_superset(&cluster.members));
+    let placements = cluster.placements.iter();
+    let classic = placements.filter(|placement| placement.kind == QueueKind::Classic);
+    remark(
+        "streams that refuse consumers on some nodes until they have a copy there",
+        &partial.map(name).collect(),
+    ) + &remark(
+        "classic queues, which do not survive the loss of their node",
+        &classic.map(name).collect(),
+    )
+}
+
 /// The change of the members that is in progress.
 pub(super) fn of_members(
     pass: Pass<'_>,
     nodes: &Nodes,
     members: Members,
     step: &Step,
-) -> Option<RootCause> {
+) -> RootCause {
     let detail = match step {
-        Step::None => return None,
         Step::Blocked(detail, fix) => {
-            return Some(
-                pass.cause(Reason::ResizeBlocked, detail)
-                    .with_fix(fix.clone()),
-            );
+            return pass
+                .cause(Reason::ResizeBlocked, detail)
+                .with_fix(fix.clone());
         }
-        Step::Split(outside) => return Some(split(pass, nodes, outside)),
+        Step::Split(outside) => return split(pass, nodes, outside),
         _ if members.is_removing || members.count > nodes.wanted => {
             format!(
                 "the cluster shrinks to {}, one node at a time",
@@ -141,17 +137,22 @@ pub(super) fn of_members(
         }
         _ => "the queues get members on all nodes".to_owned(),
     };
-    let mut jobs = pass.observed.jobs();
-    if let Some(Err(failure)) = jobs.find_map(|it| job::result(it, pass.observed)) {
-        let detail = format!("the Job that changes a node {failure}");
-        return Some(
-            pass.cause(Reason::ResizeBlocked, detail)
-                .with_fix(Fix::outside(
-                    "read the log of the Job, then delete it to try again",
-                )),
-        );
+    if let Some(stream) = step.stream() {
+        let detail = format!("{detail}: stream '{stream}' is copied to the nodes that stay");
+        let fix = "wait; if that does not end, read the log of the broker's Job, and repair or delete the stream";
+        return pass
+            .cause(Reason::Progressing, detail)
+            .with_fix(Fix::outside(fix));
     }
-    Some(pass.cause(Reason::Progressing, detail))
+    let mut jobs = pass.observed.jobs();
+    if let Some(Err(failure)) = jobs.find_map(|job| job::result(job, pass.observed)) {
+        let detail = format!("the Job that changes a node {failure}");
+        let fix = "read the log of the Job, then delete it to try again";
+        return pass
+            .cause(Reason::ResizeBlocked, detail)
+            .with_fix(Fix::outside(fix));
+    }
+    pass.cause(Reason::Progressing, detail)
 }
 
 /// Clients reach both clusters through the Service, so either may have messages that the other lacks.
