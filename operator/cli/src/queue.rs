@@ -8,7 +8,7 @@ mod list;
 mod management;
 mod message;
 
-use std::{collections::BTreeMap, io::IsTerminal as _};
+use std::{collections::BTreeMap, io::IsTerminal as _, num::NonZeroU32};
 
 use anyhow::{Context as _, anyhow, bail};
 use orlop_contract::{kafka::Purpose, queue::dead};
@@ -71,6 +71,9 @@ struct Requeued {
     moved: u32,
     /// Messages that stay, by the name of their queue, which does not exist.
     without_queue: BTreeMap<String, u32>,
+    /// Records of a Kafka that stay, because their topic refuses their size.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    too_large: Option<NonZeroU32>,
 }
 
 /// Stores each message in its old queue before it removes it from the dead-letter queue. So an
@@ -87,9 +90,11 @@ async fn requeue(args: &Requeue, cluster: &Cluster) -> Result<(), Failure> {
             .remove(&to)
             .unwrap_or_default();
         let purpose = Purpose::Requeue { to, groups };
+        let removal =
+            kafka::remove(&broker, (&queue, &args.messages), (purpose, limit), cluster).await?;
         Requeued {
-            moved: kafka::remove(&broker, (&queue, &args.messages), (purpose, limit), cluster)
-                .await?,
+            moved: removal.removed,
+            too_large: NonZeroU32::new(removal.too_large),
             queue: queue.clone(),
             without_queue: BTreeMap::new(),
         }
@@ -99,6 +104,11 @@ async fn requeue(args: &Requeue, cluster: &Cluster) -> Result<(), Failure> {
     match args.messages.output {
         Some(format) => output::print_value(&result, format)?,
         None => output::print(&format!("moved {} messages out of {queue}\n", result.moved))?,
+    }
+    if let Some(count) = result.too_large {
+        return Err(Failure::Error(anyhow!(
+            "{count} messages stay in {queue}, because they are too large for their topic. Raise its `max.message.bytes`, or purge them"
+        )));
     }
     if result.without_queue.is_empty() {
         return Ok(());
@@ -194,7 +204,11 @@ async fn purge(args: &Purge, cluster: &Cluster) -> Result<(), Failure> {
     );
     let deleted = match session {
         Some(session) => delete_messages(&session, messages, limit).await?,
-        None => kafka::remove(&broker, messages, (Purpose::Delete, limit), cluster).await?,
+        None => {
+            kafka::remove(&broker, messages, (Purpose::Delete, limit), cluster)
+                .await?
+                .removed
+        }
     };
     let queue = queue.as_str();
     match args.messages.output {

@@ -72,16 +72,15 @@ async fn large_dead_letters_return_or_stay_and_hold_up_no_other() -> Result<()> 
                 .await?;
         }
         has_dead_letters(namespace, 6).await?;
-        for expected in ["moved 5 of 6", "moved 0 of 1"] {
-            let requeue = ["queue", "requeue", "jobs", "-n", namespace.name()];
-            let refusal = namespace.cluster.orlop_succeeds(&requeue).await;
-            ensure!(
-                refusal
-                    .as_ref()
-                    .is_err_and(|error| format!("{error:#}").contains(expected)),
-                "{refusal:?}"
-            );
+        let requeue = ["queue", "requeue", "jobs", "-n", namespace.name()];
+        for moved in ["moved 5 messages", "moved 0 messages"] {
+            let printed = namespace.cluster.orlop(&requeue).await?;
+            let is_counted = printed.contains(moved) && printed.contains("1 messages stay");
+            ensure!(is_counted, "{printed}");
         }
+        let outcome = namespace.cluster.orlop_succeeds(&requeue).await;
+        let has_failed = |error: &anyhow::Error| format!("{error:#}").contains("too large");
+        ensure!(outcome.as_ref().is_err_and(has_failed), "{outcome:?}");
         has_dead_letters(namespace, 1).await?;
         eventually_intact(WAIT_MAX, "each other job is done once", async || {
             let report = ledger.report().await?;

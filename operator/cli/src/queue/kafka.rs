@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use anyhow::{Context as _, anyhow, bail};
+use anyhow::{Context as _, bail};
 use http::{
     Request,
     header::{AUTHORIZATION, CONTENT_TYPE},
@@ -82,44 +82,47 @@ pub(super) async fn peek(
     Ok(views.collect::<Result<_, _>>()?)
 }
 
-/// Requeues or deletes the oldest records, at most those that exist at the beginning. Returns their number.
+/// What one command has done with the records of a topic.
+#[derive(Default)]
+pub(super) struct Removal {
+    /// Records that have left the topic. Two commands at the same time never count the same one.
+    pub(super) removed: u32,
+    /// Records that stay, because they are too large to be requeued. Each command that meets one counts it.
+    pub(super) too_large: u32,
+}
+
+/// Requeues or deletes the oldest records, at most those that exist at the beginning.
 pub(super) async fn remove(
     broker: &Broker,
     (topic, messages): (&str, &Messages),
     (purpose, limit): (Purpose, u32),
     cluster: &Cluster,
-) -> Result<u32, Failure> {
+) -> Result<Removal, Failure> {
     if messages.filter.is_some() {
         let message = "`--filter` cannot be used here, because Kafka removes only the oldest records of a topic: use `--limit`";
         return Err(Failure::Unfit(message.to_owned()));
     }
-    let total = records(broker, topic, cluster).await?.min(limit);
-    let (mut removed, mut too_large, mut ends) = (0, 0, BTreeMap::new());
-    while removed < total {
+    let mut left = records(broker, topic, cluster).await?.min(limit);
+    let (mut removal, mut ends) = (Removal::default(), BTreeMap::new());
+    while left > 0 {
         let visit = Visit {
             topic: topic.to_owned(),
             purpose: purpose.clone(),
-            limit: total - removed,
+            limit: left,
             ends,
         };
         let visited = call::<Visited>(broker, Visit::PATH, &visit, BATCH_TIMEOUT, cluster).await;
-        let visited =
-            visited.with_context(|| format!("stopped after at least {removed} messages"))?;
+        let visited = visited
+            .with_context(|| format!("stopped after at least {} messages", removal.removed))?;
         if visited.count == 0 {
             break;
         }
-        removed += visited.count;
-        too_large += visited.too_large;
+        left = left.saturating_sub(visited.count);
+        removal.removed += visited.count.saturating_sub(visited.too_large);
+        removal.too_large += visited.too_large;
         ends = visited.ends;
     }
-    if too_large > 0 {
-        return Err(anyhow!(
-            "moved {} of {removed} messages; the others are too large for their topic, and stay in '{topic}': \
-             raise `max.message.bytes` of that topic, or purge them",
-            removed - too_large
-        ).into());
-    }
-    Ok(removed)
+    Ok(removal)
 }
 
 async fn state(
