@@ -1,6 +1,6 @@
 //! Connects to a cluster and reads its objects.
 
-use std::{future::Future, time::Duration};
+use std::{fmt::Debug, future::Future, time::Duration};
 
 use anyhow::{Context as _, anyhow};
 use kube::{
@@ -9,6 +9,7 @@ use kube::{
     config::{KubeConfigOptions, Kubeconfig},
     core::{ApiResource, GroupVersionKind},
 };
+use serde::de::DeserializeOwned;
 
 use crate::{
     Failure,
@@ -20,8 +21,8 @@ use crate::{
 
 /// Longest wait for an answer of the API server. It is short, because a user waits.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
-/// Most objects of one kind that are listed.
-pub(crate) const LIST_LIMIT: u32 = 5000;
+/// Objects in one answer of the API server, as for kubectl. So each answer arrives within [`REQUEST_TIMEOUT`].
+const PAGE_OBJECTS: u32 = 500;
 /// Most failed reads in a row, twice a second: half a minute, in which an API server can restart.
 const FAILED_READS_MAX: u32 = 60;
 const READ_INTERVAL: Duration = Duration::from_millis(500);
@@ -170,12 +171,28 @@ async fn list(
     api: &Api<DynamicObject>,
     params: &ListParams,
 ) -> anyhow::Result<Vec<StoredObject>> {
-    let listed = api.list(&params.clone().limit(LIST_LIMIT)).await;
+    let listed = list_all(api, params).await;
     let listed = listed.with_context(|| format!("failed to list {}", resource(kind).plural))?;
     let objects = listed.into_iter();
     objects
         .map(|object| StoredObject::new(kind, object))
         .collect()
+}
+
+/// Reads all pages of a list.
+pub(crate) async fn list_all<K>(api: &Api<K>, params: &ListParams) -> kube::Result<Vec<K>>
+where
+    K: Clone + Debug + DeserializeOwned,
+{
+    let (mut params, mut objects) = (params.clone().limit(PAGE_OBJECTS), Vec::new());
+    loop {
+        let page = api.list(&params).await?;
+        objects.extend(page.items);
+        params.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
+        if params.continue_token.is_none() {
+            return Ok(objects);
+        }
+    }
 }
 
 fn resource(kind: &str) -> ApiResource {

@@ -11,7 +11,7 @@ use orlop_plan::labels;
 use crate::{
     Failure,
     args::{Connection, Format},
-    cluster::{Cluster, LIST_LIMIT},
+    cluster::{Cluster, list_all},
     output,
     terminal::{Cell, Level, Style, printable},
 };
@@ -36,9 +36,9 @@ pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<(), Fail
             })?])
         }
         (None, Some(_)) => None,
-        (None, None) => match api.list(&ListParams::default().limit(LIST_LIMIT)).await {
+        (None, None) => match list_all(&api, &ListParams::default()).await {
             Err(kube::Error::Api(status)) if status.is_forbidden() => None,
-            listed => Some(listed.context("failed to list the Environments")?.items),
+            listed => Some(listed.context("failed to list the Environments")?),
         },
     };
     match (found, args.output) {

@@ -19,7 +19,7 @@ use orlop_plan::labels;
 use serde::de::DeserializeOwned;
 
 use crate::{
-    cluster::{Cluster, LIST_LIMIT},
+    cluster::{Cluster, list_all},
     installed,
 };
 
@@ -142,10 +142,8 @@ impl Facts {
     where
         K: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned,
     {
-        let listed = api
-            .list(&ListParams::default().labels(selector).limit(LIST_LIMIT))
-            .await;
-        Ok(self.allowed::<K, _>(listed)?.map(|list| list.items))
+        let listed = list_all(&api, &ListParams::default().labels(selector)).await;
+        self.allowed::<K, _>(listed)
     }
 
     /// `None` if the user may not read the kind.

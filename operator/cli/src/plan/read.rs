@@ -1,6 +1,6 @@
 //! Reads a namespace and the settings of the operator.
 
-use anyhow::{Context as _, ensure};
+use anyhow::Context as _;
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::ResourceQuota};
 use kube::{
     Api,
@@ -11,7 +11,7 @@ use orlop_plan::{Images, Kind, Object, ObjectName, Settings, labels};
 use super::namespace::Namespace;
 use crate::{
     args::{CLUSTER_DOMAIN, REGISTRY},
-    cluster::{Cluster, LIST_LIMIT, lacks_kind},
+    cluster::{Cluster, lacks_kind, list_all},
     installed,
 };
 
@@ -33,27 +33,25 @@ pub(super) const UNREAD: [Kind; 8] = [
 /// are read only by name.
 pub(super) async fn namespace(cluster: &Cluster, name: &str) -> anyhow::Result<Namespace> {
     let mut namespace = Namespace::new(name);
-    let all = ListParams::default().limit(LIST_LIMIT);
+    let all = ListParams::default();
     let selector = format!("{}={}", labels::MANAGED_BY, labels::ORLOP);
     let created = all.clone().labels(&selector);
     let is_listed = |kind: &&Kind| **kind != Kind::Secret && !UNREAD.contains(kind);
     for kind in Kind::ALL.iter().filter(is_listed) {
         let failed = || format!("failed to list {} in {name}", kind.api_resource().plural);
         let parameters = if kind.is_own() { &all } else { &created };
-        let list = match api(cluster, *kind, name).list(parameters).await {
+        let list = match list_all(&api(cluster, *kind, name), parameters).await {
             Err(error) if lacks_kind(kind.as_str(), &error) => continue,
             list => list.with_context(failed)?,
         };
-        let rest = list.metadata.continue_.unwrap_or_default();
-        ensure!(rest.is_empty(), "{}: more than {LIST_LIMIT}", failed());
-        for object in list.items {
+        for object in list {
             add(&mut namespace, *kind, &object)?;
         }
     }
     let quotas = Api::<ResourceQuota>::namespaced(cluster.client(), name);
-    let quotas = quotas.list(&all).await;
-    let quotas = quotas.with_context(|| format!("failed to list resourcequotas in {name}"))?;
-    namespace.quotas = quotas.items;
+    let quotas = list_all(&quotas, &all).await;
+    namespace.quotas =
+        quotas.with_context(|| format!("failed to list resourcequotas in {name}"))?;
     Ok(namespace)
 }
 
@@ -94,15 +92,11 @@ fn add(namespace: &mut Namespace, kind: Kind, object: &DynamicObject) -> anyhow:
 
 /// Reads the Deployments of the installed operators. Empty if the user may not list them.
 pub(super) async fn operators(cluster: &Cluster) -> anyhow::Result<Vec<Deployment>> {
-    let parameters = ListParams::default()
-        .labels(&installed::selector())
-        .limit(LIST_LIMIT);
+    let parameters = ListParams::default().labels(&installed::selector());
     let deployments = Api::<Deployment>::all(cluster.client());
-    match deployments.list(&parameters).await {
+    match list_all(&deployments, &parameters).await {
         Err(kube::Error::Api(status)) if status.is_forbidden() => Ok(Vec::new()),
-        listed => Ok(listed
-            .context("failed to find the Deployment of the operator")?
-            .items),
+        listed => listed.context("failed to find the Deployment of the operator"),
     }
 }
 

@@ -15,14 +15,12 @@ use super::target::{self, ReleaseTarget};
 use crate::{
     Failure,
     args::History,
-    cluster::Cluster,
+    cluster::{Cluster, list_all},
     output,
     status::age,
     terminal::{Cell, Level, Style},
 };
 
-/// Most revisions that are listed. A spec can keep 50, and a few more exist during releases.
-const LIST_LIMIT: u32 = 200;
 /// Fewest digits that identify a revision. Shorter texts are numbers in the history.
 const PREFIX_MIN: usize = 4;
 
@@ -97,7 +95,7 @@ pub(super) async fn kept(
     let api: Api<ControllerRevision> = Api::namespaced(cluster.client(), cluster.namespace());
     let uid = target.metadata.uid.as_deref().unwrap_or_default();
     let params = ListParams::default().labels(&format!("{}={uid}", labels::OWNER));
-    let listed = api.list(&params.limit(LIST_LIMIT)).await;
+    let listed = list_all(&api, &params).await;
     let listed =
         listed.with_context(|| format!("failed to list the revisions of {}", target.title()))?;
     let mut kept: Vec<_> = listed

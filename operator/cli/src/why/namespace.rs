@@ -12,7 +12,7 @@ use kube::{Api, Resource, api::ListParams};
 use orlop_plan::{Object, labels};
 use serde::de::DeserializeOwned;
 
-use crate::cluster::{Cluster, LIST_LIMIT, Scope};
+use crate::cluster::{Cluster, Scope, list_all};
 
 /// The fields of the same names in [`orlop_plan::explain::Facts`].
 #[derive(Default)]
@@ -41,7 +41,7 @@ impl Namespace {
 }
 
 async fn running(cluster: &Cluster) -> kube::Result<(Vec<Object>, Vec<Pod>)> {
-    let all = ListParams::default().limit(LIST_LIMIT);
+    let all = ListParams::default();
     let created = all.clone().labels(labels::OWNER_KIND);
     // A Service that has lost its labels still forwards requests.
     let services = list::<Service>(cluster, &all).await?.into_iter();
@@ -59,5 +59,5 @@ where
         + std::fmt::Debug,
 {
     let api = Api::<K>::namespaced(cluster.client(), cluster.namespace());
-    Ok(api.list(parameters).await?.items)
+    list_all(&api, parameters).await
 }

@@ -129,11 +129,21 @@ impl Cluster {
             })
         };
         let objects = self.objects.iter().filter(|((of, _), _)| of == plural);
-        let items: Vec<_> = objects
+        let start = query
+            .get("continue")
+            .map_or(0, |token| token.parse().unwrap());
+        let mut items: Vec<_> = objects
             .map(|(_, object)| object)
             .filter(|object| is_selected(object))
+            .skip(start)
             .collect();
-        json!({"apiVersion": "v1", "kind": "List", "metadata": {}, "items": items})
+        // A page may have fewer objects than its limit. With one, every test needs all pages.
+        let mut metadata = json!({});
+        if query.contains_key("limit") && items.len() > 1 {
+            items.truncate(1);
+            metadata["continue"] = (start + 1).to_string().into();
+        }
+        json!({"apiVersion": "v1", "kind": "List", "metadata": metadata, "items": items})
     }
 
     fn read(&mut self, plural: &str, name: &str) -> Answer {
