@@ -182,8 +182,22 @@ fn last_failure(events: Vec<Event>, reasons: &[&str]) -> Option<String> {
     let is_recent = |event: &Event| {
         last_seen(event).is_some_and(|seen| newest.duration_since(seen) <= SIMULTANEOUS)
     };
-    let recent = failures.into_iter().filter(is_recent);
-    recent.filter_map(|event| event.message).min()
+    let is_present = |event: &Event| !failures.iter().any(|later| replaces(later, event));
+    let present = failures
+        .iter()
+        .filter(|event| is_recent(event) && is_present(event));
+    present.filter_map(|event| event.message.clone()).min()
+}
+
+/// Whether the same check has failed in another way ever since the `earlier` event. For example, a program refuses
+/// connections while it starts, and then answers its probe with 503. A message names its check before the first colon.
+fn replaces(later: &Event, earlier: &Event) -> bool {
+    fn check(event: &Event) -> Option<&str> {
+        event.message.as_deref()?.split(':').next()
+    }
+    let began = later.first_timestamp.as_ref().map(|time| time.0);
+    let ended = last_seen(earlier);
+    check(later) == check(earlier) && began >= ended && last_seen(later) > ended
 }
 
 /// Time at which the kubelet last stopped a container of the pod because of its probe.
@@ -285,6 +299,21 @@ mod tests {
                 last_failure(events, &UNHEALTHY).as_deref(),
                 Some("Liveness probe failed")
             );
+        }
+    }
+
+    #[test]
+    fn a_failure_is_replaced_by_one_of_the_same_probe_that_began_after_it() {
+        const REFUSED: &str = "Readiness probe failed: Get: connection refused";
+        const UNAVAILABLE: &str = "Readiness probe failed: HTTP probe failed with statuscode: 503";
+        let mut unavailable = unhealthy("2026-01-01T00:01:10Z", UNAVAILABLE);
+        unavailable.first_timestamp =
+            serde_json::from_value(json!("2026-01-01T00:01:02Z")).unwrap();
+        // In the second case the two failures alternate, and the message must stay the same.
+        for (last_refusal, expected) in [("00:01:00", UNAVAILABLE), ("00:01:08", REFUSED)] {
+            let refused = unhealthy(&format!("2026-01-01T{last_refusal}Z"), REFUSED);
+            let failure = last_failure(vec![refused, unavailable.clone()], &UNHEALTHY);
+            assert_eq!(failure.as_deref(), Some(expected));
         }
     }
 
