@@ -7,7 +7,7 @@ use kube::{
     Api, Client, Config,
     api::{DynamicObject, ListParams},
     config::{KubeConfigOptions, Kubeconfig},
-    core::{ApiResource, GroupVersionKind},
+    core::{ApiResource, GroupVersionKind, Status},
 };
 use serde::de::DeserializeOwned;
 
@@ -23,6 +23,8 @@ use crate::{
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// Objects in one answer of the API server, as for kubectl. So each answer arrives within [`REQUEST_TIMEOUT`].
 const PAGE_OBJECTS: u32 = 500;
+/// Most objects of one kind in a list, which is held in memory. A fleet of 3,000 applications has about a tenth.
+const LIST_OBJECTS_MAX: usize = 100_000;
 /// Most failed reads in a row, twice a second: half a minute, in which an API server can restart.
 const FAILED_READS_MAX: u32 = 60;
 const READ_INTERVAL: Duration = Duration::from_millis(500);
@@ -179,7 +181,7 @@ async fn list(
         .collect()
 }
 
-/// Reads all pages of a list.
+/// Reads all pages of a list, or refuses it as soon as it is known to exceed [`LIST_OBJECTS_MAX`].
 pub(crate) async fn list_all<K>(api: &Api<K>, params: &ListParams) -> kube::Result<Vec<K>>
 where
     K: Clone + Debug + DeserializeOwned,
@@ -188,6 +190,15 @@ where
     loop {
         let page = api.list(&params).await?;
         objects.extend(page.items);
+        // The API server counts the remaining objects only for a list without a selector.
+        let remaining = page.metadata.remaining_item_count.unwrap_or_default();
+        if objects.len() + usize::try_from(remaining).unwrap_or_default() > LIST_OBJECTS_MAX {
+            let message = format!(
+                "there are more than {LIST_OBJECTS_MAX}, which is the most that orlop reads at once"
+            );
+            let status = Status::failure(&message, "RequestEntityTooLarge").with_code(413);
+            return Err(kube::Error::Api(status.boxed()));
+        }
         params.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
         if params.continue_token.is_none() {
             return Ok(objects);

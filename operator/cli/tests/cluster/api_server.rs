@@ -55,6 +55,8 @@ pub(crate) struct Cluster {
     pub(crate) unknown_field: Option<&'static str>,
     /// Runs before each read of a single object.
     pub(crate) reconcile: Option<Reconcile>,
+    /// Number of objects that the first page of each list announces for its further pages.
+    pub(crate) announced: Option<u32>,
     pub(crate) pods: Pods,
     writes: usize,
 }
@@ -75,6 +77,7 @@ impl Cluster {
             after_reads: None,
             unknown_field: None,
             reconcile: None,
+            announced: None,
             pods: Pods::new(),
             writes: 0,
         }
@@ -138,7 +141,7 @@ impl Cluster {
             .skip(start)
             .collect();
         // A page may have fewer objects than its limit. With one, every test needs all pages.
-        let mut metadata = json!({});
+        let mut metadata = json!({"remainingItemCount": self.announced.filter(|_| start == 0)});
         if query.contains_key("limit") && items.len() > 1 {
             items.truncate(1);
             metadata["continue"] = (start + 1).to_string().into();

@@ -10,6 +10,7 @@ mod apply;
 mod cache;
 mod db;
 mod job;
+mod lists;
 mod port_forward;
 mod release;
 
