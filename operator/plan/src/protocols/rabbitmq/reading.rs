@@ -66,6 +66,15 @@ impl Cluster {
         let placements = self.placements.iter();
         placements.filter(|placement| placement.kind == QueueKind::Stream)
     }
+
+    /// The streams whose consumers this node refuses, because it has no copy of them.
+    pub(crate) fn streams_without<'a>(
+        &'a self,
+        host: &'a str,
+    ) -> impl Iterator<Item = &'a Placement> {
+        self.streams()
+            .filter(move |stream| !stream.nodes.contains(host))
+    }
 }
 
 /// The nodes that have the messages of a queue.

@@ -492,6 +492,11 @@ fn a_stream_that_cannot_be_copied_holds_up_only_a_shrink() {
         assert!(message.contains("'legacy'"), "{message}");
         assert_eq!((world.restarted.len(), world.nodes.len()), (3, 3));
     }
+    let (_, message) = world.simulation.ready();
+    assert!(
+        message.contains("logs --selector orlop.dev/task-of=hold`"),
+        "{message}"
+    );
     world.are_streams_behind = false;
     world.settle();
     world.assert_size(1);

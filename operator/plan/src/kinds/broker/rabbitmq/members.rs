@@ -73,12 +73,9 @@ pub(super) enum Step {
 }
 
 impl Step {
-    /// The stream that the step waits for. Its Job fails while a copy is behind, and is repeated.
-    pub(super) fn stream(&self) -> Option<&str> {
-        match self {
-            Self::AddStreams(_, stream) | Self::DropStreams(stream) => Some(stream),
-            _ => None,
-        }
+    /// Whether the step changes copies of streams. Its Job fails while a copy is behind, and is repeated.
+    pub(super) const fn changes_streams(&self) -> bool {
+        matches!(self, Self::AddStreams(..) | Self::DropStreams(_))
     }
 }
 
@@ -173,8 +170,8 @@ impl Members {
             return Step::ChangeQueues(added);
         }
         let add_streams = |index| {
-            let (host, mut streams) = (nodes.host(index), cluster.streams());
-            let missing = streams.find(|stream| !stream.nodes.contains(&host))?;
+            let host = nodes.host(index);
+            let missing = cluster.streams_without(&host).next()?;
             Some(Step::AddStreams(index, missing.queue.clone()))
         };
         if let Some(step) = (0..lasting).find_map(add_streams) {

@@ -126,8 +126,8 @@ fn with_nodes(pass: Pass<'_>, nodes: &Nodes, queues: &[DeclaredQueue]) -> Hosted
         observed,
     };
     let mut writes = writes(pass, &builder, members, &step, replication);
-    // The recorded replication is not enough to stop a node, because it may be old.
     let is_settled = members.are_settled(&nodes, &step);
+    // The recorded replication is not enough to stop a node, because it may be old.
     let may_stop_one = is_settled && reading.is_some_and(|it| members.are_complete(&nodes, it));
     let is_restarting = nodes.restart_one(&mut writes, may_stop_one, credentials, observed);
     let change = if is_settled {
@@ -193,10 +193,10 @@ fn writes(
             .into()
     }));
     // A Job that has succeeded is deleted. It runs again if it is still due, such as after its node
-    // has joined the cluster again. A failed Job stays for the user, unless the step waits for a stream.
+    // has joined the cluster again. A failed Job stays for the user, unless it changes streams.
     let (ended, others): (Vec<_>, Vec<_>) = pass.observed.jobs().partition(|job| {
         let result = job::result(job, pass.observed);
-        result.is_some_and(|result| result.is_ok() || step.stream().is_some())
+        result.is_some_and(|result| result.is_ok() || step.changes_streams())
     });
     let task = match step {
         Step::Leave => Some((build::LEAVE, last)),

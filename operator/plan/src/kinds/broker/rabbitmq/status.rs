@@ -11,6 +11,7 @@ use super::{
 use crate::{
     ReadFailure, Readiness,
     kinds::broker::{auth_name, counts::Counts, status::Pass},
+    kube::labels,
     program::job,
     protocols::rabbitmq::reading::{Alarm, BrokerReading, Cluster, Placement, QueueKind},
     tier::nodes::Nodes,
@@ -63,7 +64,7 @@ pub(super) fn of_answer(
         reading
             .cluster
             .as_ref()
-            .map(weak_queues)
+            .map(remarks_on_placement)
             .unwrap_or_default(),
         remark(undeclared, &difference.undeclared),
         remark(
@@ -96,11 +97,10 @@ fn failed_poll(pass: Pass<'_>, failure: &ReadFailure) -> RootCause {
 }
 
 /// Remarks on the queues that are not on all nodes, and do not count for `status.replication`.
-fn weak_queues(cluster: &Cluster) -> String {
+fn remarks_on_placement(cluster: &Cluster) -> String {
     let name = |placement: &Placement| placement.queue.clone();
-    let partial = cluster
-        .streams()
-        .filter(|stream| !stream.nodes.is_superset(&cluster.members));
+    let members = cluster.members.iter();
+    let partial = members.flat_map(|host| cluster.streams_without(host));
     let placements = cluster.placements.iter();
     let classic = placements.filter(|placement| placement.kind == QueueKind::Classic);
     remark(
@@ -137,11 +137,27 @@ pub(super) fn of_members(
         }
         _ => "the queues get members on all nodes".to_owned(),
     };
-    if let Some(stream) = step.stream() {
-        let detail = format!("{detail}: stream '{stream}' is copied to the nodes that stay");
-        let fix = "wait; if that does not end, read the log of the broker's Job, and repair or delete the stream";
+    let of_stream = match step {
+        Step::AddStreams(index, stream) => Some(format!(
+            "stream '{stream}' gets a copy on {}",
+            nodes.pod_name(*index)
+        )),
+        Step::DropStreams(stream) => Some(format!(
+            "stream '{stream}' gives up its copy on {} when the others have caught up",
+            nodes.pod_name(members.count - 1)
+        )),
+        _ => None,
+    };
+    if let Some(of_stream) = of_stream {
+        // A failed Job is replaced, so the command selects the pods of the present one.
+        let fix = format!(
+            "wait; if that does not end, `kubectl logs --selector {}={}` shows RabbitMQ's answers to the last \
+             attempts: repair or delete the stream that they name",
+            labels::TASK_OF,
+            nodes.tier.name
+        );
         return pass
-            .cause(Reason::Progressing, detail)
+            .cause(Reason::Progressing, format!("{detail}: {of_stream}"))
             .with_fix(Fix::outside(fix));
     }
     let mut jobs = pass.observed.jobs();
