@@ -47,7 +47,7 @@ const LAYERS: [(&str, &[&[&str]]); 3] = [
         &[
             &["agent", "keys"],
             &["backup"],
-            &["copies"],
+            &["lasting_records"],
             &["mongodb", "postgres"],
             &["validate"],
         ],

@@ -1,13 +1,13 @@
 //! DatabaseTier: a PostgreSQL or a MongoDB that Orlop runs, or the binding of an external one.
 //!
 //! Each engine has a module, and neither uses the other. They share `backup` for backups and restores,
-//! `copies` for the records of restores that outlive a deletion, `agent` for the pods that run Orlop's agents, and
-//! `keys` for the certificate of those pods.
+//! `lasting_records` for the records of restores that outlive a deletion, `agent` for the pods that run Orlop's agents,
+//! and `keys` for the certificate of those pods.
 
 pub(crate) mod agent;
 pub(crate) mod backup;
-mod copies;
 pub(crate) mod keys;
+mod lasting_records;
 pub mod mongodb;
 pub(crate) mod postgres;
 mod validate;
@@ -96,31 +96,29 @@ impl Reconcile for DatabaseTier {
         now: Timestamp,
     ) -> Report<DatabaseTierStatus> {
         let tier = &database.tier;
-        let keys = match &database.engine {
-            Engine::MongoDb(_) => Some(mongodb::keys_name(&tier.name)),
-            Engine::Postgres(_) => Some(Agent::Postgres.keys(&tier.name)),
-            Engine::External { .. } => None,
-        };
-        let take_over = |keys: String| copies::take_over(tier, &keys, recorded, observed, now);
-        if let Some(report) = keys.and_then(take_over) {
-            return report;
-        }
-        let mut report = match &database.engine {
-            Engine::MongoDb(mongodb) => mongodb::plan(mongodb, observed, now),
-            Engine::Postgres(postgres) => postgres::plan(Pass::new(tier, postgres, observed), now),
+        let (keys, volumes, plan_nodes): (_, _, &dyn Fn() -> _) = match &database.engine {
+            Engine::MongoDb(mongodb) => (
+                mongodb::keys_name(&tier.name),
+                &mongodb.nodes.volumes,
+                &|| mongodb::plan(mongodb, observed, now),
+            ),
+            Engine::Postgres(postgres) => {
+                (Agent::Postgres.keys(&tier.name), &postgres.volumes, &|| {
+                    postgres::plan(Pass::new(tier, postgres, observed), now)
+                })
+            }
             Engine::External {
                 secret_name,
                 is_mongodb: true,
-            } => mongodb::external::plan(tier, secret_name, recorded, observed),
+            } => return mongodb::external::plan(tier, secret_name, recorded, observed),
             Engine::External { secret_name, .. } => {
-                postgres::external::plan(tier, secret_name, recorded, observed)
+                return postgres::external::plan(tier, secret_name, recorded, observed);
             }
         };
-        let volumes = match &database.engine {
-            Engine::MongoDb(mongodb) => &mongodb.nodes.volumes,
-            Engine::Postgres(postgres) => &postgres.volumes,
-            Engine::External { .. } => return report,
-        };
+        if let Some(report) = lasting_records::read_back(tier, &keys, recorded, observed, now) {
+            return report;
+        }
+        let mut report = plan_nodes();
         report.status.volumes = tier::report_losses(&mut report, tier, volumes, observed, now);
         report
     }

@@ -28,6 +28,11 @@ pub(crate) fn find<'a>(record: &RestoreRecord, observed: &'a Observed) -> Option
     restores.find(|restore| restore.metadata.uid.as_ref() == Some(&record.uid))
 }
 
+/// Whether the Restore of the record exists, and has not taken a result from it yet.
+pub(crate) fn awaits_result(record: &RestoreRecord, observed: &Observed) -> bool {
+    find(record, observed).and_then(phase) == Some(RestorePhase::Accepted)
+}
+
 pub(crate) fn key(tier: &Tier, restore: &str) -> String {
     restore_key(&tier.namespace, &tier.name, restore)
 }
@@ -63,8 +68,7 @@ pub(crate) fn next<'a>(
     last: Option<&RestoreRecord>,
     observed: &'a Observed,
 ) -> Option<(&'a Restore, RestoreRecord)> {
-    let is_read =
-        last.and_then(|it| find(it, observed)).and_then(phase) != Some(RestorePhase::Accepted);
+    let is_read = !last.is_some_and(|record| awaits_result(record, observed));
     let restore = *accepted(observed).first().filter(|_| is_read)?;
     let record = RestoreRecord {
         name: restore.metadata.name.clone()?,

@@ -70,28 +70,20 @@ pub(super) fn lost_claim(
     })
 }
 
-/// Whether a StatefulSet has this claim.
-pub(super) fn has_member(claim: &str, observed: &Observed) -> bool {
-    let mut sets = observed.stateful_sets();
-    sets.any(|set| restarts::pod_name(set) == Volumes::pod_of(claim))
-}
-
-/// Those of the claims that removed members have left.
+/// The claims of the present members, without those that removed members have left.
 ///
-/// The StatefulSets of a replica set show its members. It has none if its database was applied again during the
-/// restore, and then its members are the declared ones.
-pub(super) fn of_removed_members(
-    claims: &[String],
-    mongodb: &ValidatedMongoDb,
-    observed: &Observed,
-) -> Vec<String> {
-    let sets = claims_by_set(mongodb, mongodb.shards).into_iter();
-    let declared: Vec<_> = sets
-        .filter(|set| !set.iter().any(|claim| has_member(claim, observed)))
-        .flat_map(|set| set.into_iter().take(mongodb.nodes.wanted.into()))
+/// The StatefulSets of a replica set show its members. It has none just after its database was applied again, and
+/// then its members are the declared ones.
+pub(super) fn of_members(mongodb: &ValidatedMongoDb, observed: &Observed) -> Vec<String> {
+    let sets = observed.stateful_sets();
+    let existing: Vec<_> = sets
+        .map(|set| Volumes::claim_of(&restarts::pod_name(set)).name)
         .collect();
-    let is_left = |claim: &&String| !has_member(claim, observed) && !declared.contains(*claim);
-    claims.iter().filter(is_left).cloned().collect()
+    let declared = claims_by_set(mongodb, mongodb.shards)
+        .into_iter()
+        .filter(|claims| !claims.iter().any(|claim| existing.contains(claim)))
+        .flat_map(|claims| claims.into_iter().take(mongodb.nodes.wanted.into()));
+    declared.chain(existing.iter().cloned()).collect()
 }
 
 /// Whether an empty claim has taken the name of one with the old data.

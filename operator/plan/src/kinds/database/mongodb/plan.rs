@@ -15,7 +15,7 @@ use crate::{
     engine::{present_reason, soon},
     kinds::database::{
         backup::{Backups, protection::Protection},
-        copies,
+        lasting_records,
     },
     kube::labels,
     program::job,
@@ -140,7 +140,7 @@ fn before_nodes(pass: &Pass<'_>, status: &mut DatabaseTierStatus) -> Desired {
         .and_then(|it| binding::endpoint(it.get(binding::URI)?));
     let mut objects = vec![
         pass.credentials.auth(tier).into(),
-        copies::add_to(
+        lasting_records::add_to(
             pass.keys.secret(tier),
             &pass.mongodb.recorded,
             pass.observed,

@@ -166,10 +166,7 @@ pub(super) fn advance(pass: &Pass<'_>, stage: Stage<'_>, is_settled: bool) -> Pr
             let mut claims = data.volumes.iter();
             !claims.all(|claim| files::is_replaced(claim, data, pass.observed))
         });
-        // A database that was applied again has no members yet, whose volumes a Job could reach.
-        if pass.observed.stateful_sets().next().is_some() {
-            progress.discard(pass);
-        }
+        progress.discard(pass);
         begin(pass, &progress.old_data).or_else(|| recorded.restore.clone())
     };
     // The log of a failed Job stays as long as its Restore.
@@ -291,12 +288,15 @@ impl Progress {
             next.term = Some(pass.now.as_second());
         }
         if starts && next.failure.is_none() {
+            let of_members = files::of_members(pass.mongodb, observed);
+            let mut outdated = record.volumes.clone();
+            outdated.retain(|claim| !of_members.contains(claim));
             self.old_data.retain(|it| it.uid != record.brings_back);
             self.old_data
                 .extend((!record.volumes.is_empty()).then(|| OldData {
                     restore: record.name.clone(),
                     volumes: record.volumes.clone(),
-                    outdated: files::of_removed_members(&record.volumes, pass.mongodb, observed),
+                    outdated,
                     uid: Some(record.uid.clone()),
                     set_aside_at: Some(Time(whole_second(pass.now))),
                     ..OldData::default()
@@ -334,12 +334,13 @@ impl Progress {
     /// Deletes the old data of confirmed Restores. Removed members keep theirs, because no pod has their volumes.
     fn discard(&mut self, pass: &Pass<'_>) {
         let observed = pass.observed;
+        let of_members = files::of_members(pass.mongodb, observed);
         for mut data in std::mem::take(&mut self.old_data) {
             let uid = data.uid.clone().unwrap_or_default();
             let list = data
                 .volumes
                 .iter()
-                .filter(|claim| files::has_member(claim, observed))
+                .filter(|claim| of_members.contains(claim))
                 .map(|it| (it.clone(), VolumeTask::Discard(uid.clone())));
             let tasks = Tasks {
                 mongodb: pass.mongodb,

@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{
     Object,
-    kinds::database::{agent, copies, keys::Keys},
+    kinds::database::{agent, keys::Keys, lasting_records},
     kube::{labels, pods, stable},
     tier::{
         Credential, Credentials, DataNodes, Mounted, Rendering, headless, secret_of_pods, service,
@@ -82,7 +82,7 @@ impl<'a> Builder<'a> {
         if !start.has_agent {
             objects.push(entry_point::statements(tier, &self.credentials, start.rendering).into());
         }
-        let keys = copies::add_to(self.keys.secret(tier), &postgres.recorded, observed);
+        let keys = lasting_records::add_to(self.keys.secret(tier), &postgres.recorded, observed);
         objects.extend([keys.into(), config.into()]);
         objects.extend(self.services(start).map(Object::from));
         objects

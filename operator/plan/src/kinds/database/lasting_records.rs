@@ -12,12 +12,11 @@ use k8s_openapi::api::core::v1::Secret;
 use orlop_crds::{
     DatabaseTierStatus, Fix, Reason, RootCause,
     database_tier::{RestoreRecord, RestoreStep},
-    restore::RestorePhase,
 };
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
-use super::backup::{restores, server};
+use super::backup::restores;
 use crate::{
     Observed, Report, Writes,
     engine::soon,
@@ -57,15 +56,12 @@ fn is_unfinished(record: &RestoreRecord, observed: &Observed) -> bool {
         | RestoreStep::Replacing
         | RestoreStep::Returning
         | RestoreStep::Starting => true,
-        RestoreStep::Ended => {
-            let restore = restores::find(record, observed);
-            restore.and_then(restores::phase) == Some(RestorePhase::Accepted)
-        }
+        RestoreStep::Ended => restores::awaits_result(record, observed),
     }
 }
 
 /// The pass in which a new database takes the copies from the Secret `keys`. `None` in every other pass.
-pub(super) fn take_over(
+pub(super) fn read_back(
     tier: &Tier,
     keys: &str,
     recorded: Option<&DatabaseTierStatus>,
@@ -99,11 +95,10 @@ fn has_records(status: &DatabaseTierStatus) -> bool {
 /// volumes. A user may also have deleted the claims, to start without data.
 fn are_volumes_kept(keys: &Secret, observed: &Observed) -> bool {
     let mut owners = keys.metadata.owner_references.iter().flatten();
-    let has_claim_of_node = observed
-        .claims
-        .iter()
-        .any(|claim| metadata::label(&claim.metadata, labels::ROLE) != Some(server::ROLE));
-    owners.next().is_none() && has_claim_of_node
+    // Only the claims of nodes have no role.
+    let mut claims = observed.claims.iter();
+    owners.next().is_none()
+        && claims.any(|claim| metadata::label(&claim.metadata, labels::ROLE).is_none())
 }
 
 fn status_from(keys: &Secret, tier: &Tier) -> Result<DatabaseTierStatus, Box<RootCause>> {
