@@ -13,6 +13,21 @@
     summary: No operator is the leader.
     description: Applications keep running, but they are not released, scaled or repaired.
 
+# The other half is room for the peak after a restart, and for growth until somebody has reacted.
+- alert: OrlopOperatorMemoryHigh
+  expr: |-
+    max by (namespace) (
+      process_resident_memory_bytes{${operator}, namespace="${operatorNamespace}"}
+      / orlop_memory_limit_bytes{${operator}, namespace="${operatorNamespace}"}
+    ) > 0.5
+  for: ${forSeconds}s
+  labels: {severity: warning}
+  annotations:
+    summary: The operator uses more than half of its memory.
+    description: >-
+      The operator uses {{ $value | humanizePercentage }} of its limit. At the limit it is killed,
+      and no application is released, scaled or repaired.
+
 - alert: OrlopReconcileFailing
   expr: |-
     sum by (namespace, controller) (

@@ -9,8 +9,9 @@ use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Pod;
 use kube::{
     Api, ResourceExt as _,
-    api::{DeleteParams, ListParams},
+    api::{DeleteParams, ListParams, Patch, PatchParams},
 };
+use serde_json::json;
 
 use crate::{
     Cluster, Metrics, WAIT_MAX, eventually, get,
@@ -121,6 +122,19 @@ impl Operator {
     /// When it does not run.
     pub async fn memory(&self) -> Result<Memory> {
         process::memory(&self.pod().await?)
+    }
+
+    /// Changes the limit of its memory in place, so that the process continues with what it has.
+    ///
+    /// # Errors
+    /// When the API server refuses the limit, for example because it is below the request.
+    pub async fn limit_memory(&self, bytes: f64) -> Result<()> {
+        let resources = json!({"limits": {"memory": format!("{:.0}Mi", bytes / 1_048_576.0)}});
+        let patch = json!({"spec": {"containers": [{"name": "operator", "resources": resources}]}});
+        let (pod, patch) = (self.pod().await?.name_any(), Patch::Strategic(patch));
+        let params = PatchParams::default();
+        self.pods.patch_resize(&pod, &params, &patch).await?;
+        Ok(())
     }
 
     /// Newest pod that is not being deleted.

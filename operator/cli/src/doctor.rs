@@ -3,6 +3,7 @@
 mod cluster;
 mod facts;
 mod installation;
+mod memory;
 mod network;
 #[cfg(test)]
 mod tests;
@@ -37,7 +38,7 @@ struct Finding {
     fix: Option<String>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 enum Severity {
     Ok,
@@ -93,6 +94,7 @@ pub(crate) async fn run(args: &Args, connection: &Connection) -> Result<(), Fail
 fn findings(facts: &Facts) -> Vec<Finding> {
     let mut findings = cluster::findings(facts);
     findings.extend(installation::findings(facts));
+    findings.extend(memory::finding(&facts.memory));
     findings.extend(network::findings(facts));
     if !facts.forbidden.is_empty() {
         let kinds: Vec<_> = facts.forbidden.iter().cloned().collect();

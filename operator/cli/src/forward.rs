@@ -66,7 +66,18 @@ pub(crate) async fn http(
     request: request::Builder,
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
 ) -> anyhow::Result<Bytes> {
-    let (status, body) = step(what, exchange(request, Bytes::new(), stream)).await?;
+    http_up_to(ANSWER_MAX, what, request, stream).await
+}
+
+/// Like [`http`], for an answer that may be larger than others.
+pub(crate) async fn http_up_to(
+    bytes_max: usize,
+    what: &str,
+    request: request::Builder,
+    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+) -> anyhow::Result<Bytes> {
+    let answer = exchange_up_to(bytes_max, request, Bytes::new(), stream);
+    let (status, body) = step(what, answer).await?;
     ensure!(
         status.is_success(),
         "failed to {what}: the pod answered {status}"
@@ -80,10 +91,19 @@ pub(crate) async fn exchange(
     body: Bytes,
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
 ) -> anyhow::Result<(StatusCode, Bytes)> {
+    exchange_up_to(ANSWER_MAX, request, body, stream).await
+}
+
+async fn exchange_up_to(
+    bytes_max: usize,
+    request: request::Builder,
+    body: Bytes,
+    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+) -> anyhow::Result<(StatusCode, Bytes)> {
     let request = request.header(HOST, "localhost").body(body)?;
     let mut connection = Connection::over(stream).await?;
     let (head, body) = connection.send(request).await?.into_parts();
-    Ok((head.status, body.read(ANSWER_MAX).await?))
+    Ok((head.status, body.read(bytes_max).await?))
 }
 
 /// Returns the text of one key of a Secret.

@@ -3,6 +3,9 @@
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::Container};
 use orlop_plan::labels;
 
+/// Name of the operator's container. A service mesh may add others to its pod.
+pub(crate) const CONTAINER: &str = "operator";
+
 /// Label selector of the Deployments and the pods of all operators.
 pub(crate) fn selector() -> String {
     format!("{}={}", labels::NAME, labels::OPERATOR)
@@ -10,7 +13,7 @@ pub(crate) fn selector() -> String {
 
 pub(crate) fn container(operator: &Deployment) -> Option<&Container> {
     let pod = operator.spec.as_ref()?.template.spec.as_ref()?;
-    pod.containers.iter().find(|it| it.name == "operator")
+    pod.containers.iter().find(|it| it.name == CONTAINER)
 }
 
 /// The operator that watches the namespace.

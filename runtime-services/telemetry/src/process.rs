@@ -1,4 +1,4 @@
-//! Resource usage of the process, under the standard names of Prometheus clients.
+//! Resource usage of the process, under the standard names of Prometheus clients, and the limit of its memory.
 
 use std::fs;
 
@@ -9,8 +9,15 @@ use prometheus_client::{
     registry::{Registry, Unit},
 };
 
-/// Registers `process_resident_memory_bytes`, `process_cpu_seconds_total` and `process_open_fds`.
-/// A value that the system does not provide is left out.
+/// Where a container sees its own limit, with versions 2 and 1 of cgroups. Unlike a variable of the
+/// downward API, these files follow a pod that is resized in place.
+const MEMORY_LIMIT_FILES: [&str; 2] = [
+    "/sys/fs/cgroup/memory.max",
+    "/sys/fs/cgroup/memory/memory.limit_in_bytes",
+];
+
+/// Registers `process_resident_memory_bytes`, `process_cpu_seconds_total`, `process_open_fds` and
+/// `orlop_memory_limit_bytes`. A value that the system does not provide is left out.
 pub fn register(registry: &mut Registry) {
     registry.register_collector(Box::new(Process));
 }
@@ -35,6 +42,15 @@ impl Collector for Process {
                     MetricType::Gauge,
                 )?,
             )?;
+        }
+        let mut limits = MEMORY_LIMIT_FILES.iter().map(fs::read_to_string);
+        if let Some(bytes) = limits.find_map(|limit| parse_limit(&limit.ok()?)) {
+            ConstGauge::new(bytes).encode(encoder.encode_descriptor(
+                "orlop_memory_limit",
+                "Limit of the container's memory",
+                Some(&Unit::Bytes),
+                MetricType::Gauge,
+            )?)?;
         }
         if let Some(seconds) = fs::read_to_string("/proc/self/stat")
             .ok()
@@ -70,6 +86,11 @@ fn parse_resident(status: &str) -> Option<u64> {
     kilobytes.checked_mul(1024)
 }
 
+/// `None` without a limit. Version 2 of cgroups then has the word `max`, and version 1 a number just below 2^63.
+fn parse_limit(limit: &str) -> Option<i64> {
+    limit.trim().parse().ok().filter(|&bytes| bytes < 1 << 62)
+}
+
 /// Processor time in seconds from `/proc/PID/stat`; see proc_pid_stat(5).
 fn parse_cpu(stat: &str) -> Option<f64> {
     // Linux reports these fields in hundredths of a second on every architecture.
@@ -92,6 +113,13 @@ mod tests {
             Some(12 * 1024)
         );
         assert_eq!(parse_resident("Threads:\t1\n"), None);
+    }
+
+    #[test]
+    fn a_container_without_a_limit_reports_none() {
+        assert_eq!(parse_limit("536870912\n"), Some(512 << 20));
+        assert_eq!(parse_limit("max\n"), None);
+        assert_eq!(parse_limit("9223372036854771712\n"), None);
     }
 
     #[test]

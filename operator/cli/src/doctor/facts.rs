@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, fmt::Debug};
 
 use anyhow::Context as _;
+use http::StatusCode;
 use k8s_openapi::api::{
     apps::v1::{DaemonSet, Deployment},
     authorization::v1::{ResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec},
@@ -12,12 +13,14 @@ use k8s_openapi::api::{
     storage::v1::StorageClass,
 };
 use kube::{
-    Api, Client, Resource,
+    Api, Client, Resource, ResourceExt as _,
     api::{ListParams, PostParams},
+    client::UpgradeConnectionError,
 };
 use orlop_plan::labels;
 use serde::de::DeserializeOwned;
 
+use super::memory::{self, Memory};
 use crate::{
     cluster::{Cluster, list_all},
     installed,
@@ -46,6 +49,7 @@ pub(super) struct Facts {
     pub(super) operator_namespace: Option<Namespace>,
     pub(super) operator_policies: Option<Vec<NetworkPolicy>>,
     pub(super) is_blind_to_nodes: bool,
+    pub(super) memory: Vec<Memory>,
     /// Its pull Secrets that the namespace of applications lacks.
     pub(super) missing_secrets: Vec<String>,
     /// The kinds that the user may not read.
@@ -85,6 +89,7 @@ impl Facts {
         facts.pods = operators.into_iter().chain(created).flatten().collect();
         if let Some(operator) = facts.operator().cloned() {
             facts.read_about(&operator, client).await?;
+            facts.read_memory(&operator, cluster).await;
         }
         Ok(facts)
     }
@@ -138,6 +143,25 @@ impl Facts {
         Ok(())
     }
 
+    /// A pod that does not answer is a finding, and does not end the other checks.
+    async fn read_memory(&mut self, operator: &Deployment, cluster: &Cluster) {
+        for pod in self.pods.iter().filter(|pod| is_of(pod, operator)) {
+            let resident = if memory::runs(pod) {
+                match memory::resident(pod, cluster).await {
+                    Err(error) if is_forbidden(&error) => {
+                        self.forbidden.insert("pods/portforward".to_owned());
+                        None
+                    }
+                    answer => Some(answer.map_err(|error| format!("{error:#}"))),
+                }
+            } else {
+                None
+            };
+            let pod = pod.clone();
+            self.memory.push(Memory { pod, resident });
+        }
+    }
+
     async fn list<K>(&mut self, api: Api<K>, selector: &str) -> anyhow::Result<Option<Vec<K>>>
     where
         K: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned,
@@ -161,4 +185,22 @@ impl Facts {
                 .with_context(|| format!("failed to read {}", K::plural(&()))),
         }
     }
+}
+
+/// A namespace may have several operators, each from its own release of the chart.
+fn is_of(pod: &Pod, operator: &Deployment) -> bool {
+    let specs = operator.spec.iter();
+    let mut selected = specs.flat_map(|spec| &spec.selector.match_labels).flatten();
+    pod.metadata.namespace == operator.metadata.namespace
+        && selected.all(|(label, value)| pod.labels().get(label) == Some(value))
+}
+
+/// The API server refuses a forwarded port by not switching to the protocol of the stream.
+fn is_forbidden(error: &anyhow::Error) -> bool {
+    matches!(
+        error.downcast_ref(),
+        Some(kube::Error::UpgradeConnection(
+            UpgradeConnectionError::ProtocolSwitch(StatusCode::FORBIDDEN)
+        ))
+    )
 }

@@ -43,6 +43,22 @@ fn policy(spec: &Value) -> Value {
     json!({"metadata": {"name": "policy"}, "spec": spec})
 }
 
+/// A pod of the operator with a limit of 512Mi. `container` adds to the status of its container.
+fn memory(resident_mib: Result<u64, &str>, container: &Value) -> memory::Memory {
+    let mut container = container.clone();
+    container["name"] = "operator".into();
+    let declared = json!({"name": "operator", "resources": {"limits": {"memory": "512Mi"}}});
+    let pod = json!({
+        "metadata": {"name": "orlop-operator-a"},
+        "spec": {"containers": [{"name": "mesh"}, declared]},
+        "status": {"containerStatuses": [container]},
+    });
+    memory::Memory {
+        pod: all([pod]).remove(0),
+        resident: Some(resident_mib.map(|mib| mib << 20).map_err(str::to_owned)),
+    }
+}
+
 fn healthy() -> Facts {
     let own = json!({"metadata": {"name": "orlop-system", "labels": {"kubernetes.io/metadata.name": "orlop-system"}}});
     let api = json!({"addressType": "IPv4", "endpoints": [], "ports": [{"port": 8443}]});
@@ -56,6 +72,7 @@ fn healthy() -> Facts {
         operator_namespace: all([own]).pop(),
         operator_policies: Some(Vec::new()),
         policies: Some(Vec::new()),
+        memory: vec![memory(Ok(256), &json!({})), memory(Ok(30), &json!({}))],
         ..Facts::default()
     }
 }
@@ -88,8 +105,29 @@ fn a_healthy_cluster_has_one_line_for_each_subject() {
          ok       storage   the default class is fast\n\
          ok       operator  orlop-operator runs in the namespace orlop-system\n\
          ok       images    no pod waits for an image\n\
+         ok       memory    the operator uses 256.0Mi of 512.0Mi\n\
          ok       network   the API server has the port 8443\n"
     );
+}
+
+#[test]
+fn one_pod_of_the_operator_that_lacks_memory_is_found() {
+    let resized = json!({"resources": {"limits": {"memory": "100M"}}});
+    let killed = json!({"lastState": {"terminated": {"exitCode": 137, "reason": "OOMKilled"}}});
+    for (pod, words) in [
+        (
+            memory(Ok(257), &json!({})),
+            ["257.0Mi, which is more than half of 512.0Mi", "memory=1Gi`"],
+        ),
+        (
+            memory(Ok(60), &resized),
+            ["half of 95.3Mi", "memory=256Mi`"],
+        ),
+        (memory(Ok(20), &killed), ["was killed", "memory=2Gi`"]),
+        (memory(Err("no answer"), &json!({})), ["no answer", "again"]),
+    ] {
+        assert_finds(|facts| facts.memory.push(pod), Severity::Warning, words);
+    }
 }
 
 #[test]

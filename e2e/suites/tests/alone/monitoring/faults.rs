@@ -16,7 +16,7 @@ pub(super) struct Fault {
     may_fire: &'static [&'static str],
 }
 
-pub(super) const ALL: [Fault; 16] = [
+pub(super) const ALL: [Fault; 17] = [
     DATABASE,
     STANDBY,
     REPLAY,
@@ -32,6 +32,7 @@ pub(super) const ALL: [Fault; 16] = [
     CHECK,
     WRITES,
     OPERATOR,
+    MEMORY,
     CERTIFICATE,
 ];
 
@@ -122,6 +123,11 @@ pub(super) const WRITES: Fault = Fault {
 pub(super) const OPERATOR: Fault = Fault {
     name: "stopped-operator",
     fires: &["OrlopOperatorDown"],
+    may_fire: &[],
+};
+pub(super) const MEMORY: Fault = Fault {
+    name: "small-memory-limit",
+    fires: &["OrlopOperatorMemoryHigh"],
     may_fire: &[],
 };
 pub(super) const CERTIFICATE: Fault = Fault {

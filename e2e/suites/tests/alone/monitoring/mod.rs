@@ -234,6 +234,35 @@ async fn alerts_fire_while_the_operator_cannot_write_or_does_not_run() -> Result
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs Prometheus: cargo xtask soak monitoring"]
+async fn an_alert_and_the_doctor_warn_while_the_operator_uses_most_of_its_memory() -> Result<()> {
+    in_namespace("memory-alert", async |namespace| {
+        let (_, prometheus) = monitor(namespace, LONG_RELEASE_SECS).await?;
+        let (cluster, operator) = (&namespace.cluster, Operator::of(&namespace.cluster));
+        let doctor_says = async |words: &str| {
+            eventually(WAIT_MAX, format!("the doctor says '{words}'"), async || {
+                let report = cluster.orlop_succeeds(&["doctor"]).await?;
+                ensure!(report.contains(words), "{report}");
+                Ok(())
+            })
+            .await
+        };
+        let metrics = operator.metrics().await?;
+        let limit = metrics.sum("orlop_memory_limit_bytes");
+        let resident = metrics.sum("process_resident_memory_bytes");
+        let lower = operator.limit_memory(resident * 1.7);
+        let raise = async |()| {
+            let warned = doctor_says("warning  memory    the operator uses").await;
+            operator.limit_memory(limit).await?;
+            warned.and(doctor_says("ok       memory    the operator uses").await)
+        };
+        let fault = faults::MEMORY;
+        fault.check(namespace, &prometheus, lower, raise).await
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Prometheus: cargo xtask soak monitoring"]
 async fn an_alert_fires_while_a_certificate_is_not_renewed() -> Result<()> {
     in_namespace("certificate-alert", async |namespace| {
         let store = async |days_left: u64| {
