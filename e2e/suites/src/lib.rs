@@ -63,7 +63,7 @@ pub use http::{Response, get, send, send_within};
 pub use job_ledger::{JobLedger, JobReport, broker_nodes, own_consumer};
 pub use job_queue::JobQueue;
 pub use load::{Load, LoadReport, Outcome, RequestKind, RequestStream};
-pub use local_operator::{LocalOperator, without_operator};
+pub use local_operator::{LocalOperator, kubeconfig_of_account, without_operator};
 pub use manifest::{document, documents, fixture, with};
 pub use metrics::{Histogram, Metrics};
 pub use namespace::{DEVELOPER, NAMESPACE_PREFIX, TestNamespace, in_namespace};

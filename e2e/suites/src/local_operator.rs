@@ -148,7 +148,7 @@ impl Program {
             path: built(NAME)?,
             arguments: arguments.filter(is_kept).collect(),
             environment: variables.collect(),
-            kubeconfig: kubeconfig(cluster, &account).await?,
+            kubeconfig: kubeconfig_of_account(cluster, &account).await?,
             address: free_address()?,
         })
     }
@@ -194,8 +194,11 @@ fn deployments(cluster: &Cluster) -> Api<Deployment> {
     Api::namespaced(cluster.client(), OPERATOR_NAMESPACE)
 }
 
-/// Writes a kubeconfig with a token of a service account.
-async fn kubeconfig(cluster: &Cluster, account: &str) -> Result<PathBuf> {
+/// Writes a kubeconfig with a token of a service account in the operator's namespace. The caller removes the file.
+///
+/// # Errors
+/// When there is no such account.
+pub async fn kubeconfig_of_account(cluster: &Cluster, account: &str) -> Result<PathBuf> {
     let token = ["create", "token", account, "-n", OPERATOR_NAMESPACE];
     let token = cluster.kubectl(&token).await?;
     let view = ["config", "view", "--raw", "--minify", "--output", "json"];

@@ -3,7 +3,6 @@
 use std::{collections::BTreeSet, fmt::Debug};
 
 use anyhow::Context as _;
-use http::StatusCode;
 use k8s_openapi::api::{
     apps::v1::{DaemonSet, Deployment},
     authorization::v1::{ResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec},
@@ -15,7 +14,6 @@ use k8s_openapi::api::{
 use kube::{
     Api, Client, Resource, ResourceExt as _,
     api::{ListParams, PostParams},
-    client::UpgradeConnectionError,
 };
 use orlop_plan::labels;
 use serde::de::DeserializeOwned;
@@ -195,12 +193,6 @@ fn is_of(pod: &Pod, operator: &Deployment) -> bool {
         && selected.all(|(label, value)| pod.labels().get(label) == Some(value))
 }
 
-/// The API server refuses a forwarded port by not switching to the protocol of the stream.
 fn is_forbidden(error: &anyhow::Error) -> bool {
-    matches!(
-        error.downcast_ref(),
-        Some(kube::Error::UpgradeConnection(
-            UpgradeConnectionError::ProtocolSwitch(StatusCode::FORBIDDEN)
-        ))
-    )
+    matches!(error.downcast_ref(), Some(kube::Error::Api(status)) if status.is_forbidden())
 }

@@ -21,8 +21,8 @@ use kube::api::{DeleteParams, ListParams};
 use orlop_crds::{AppService, release::Verb};
 use orlop_suites::{
     Cache, Cluster, Load, OPERATOR_NAMESPACE, Operator, ReleaseTarget, RequestStream, Shop,
-    TestNamespace, WAIT_MAX, document, eventually, figure, fixture, in_namespace, observe_for,
-    process::Paused, with,
+    TestNamespace, WAIT_MAX, document, eventually, figure, fixture, in_namespace,
+    kubeconfig_of_account, observe_for, process::Paused, with,
 };
 use rcgen::{CertificateParams, KeyPair, date_time_ymd};
 use serde_json::{Value, json};
@@ -256,7 +256,17 @@ async fn an_alert_and_the_doctor_warn_while_the_operator_uses_most_of_its_memory
             warned.and(doctor_says("ok       memory    the operator uses").await)
         };
         let fault = faults::MEMORY;
-        fault.check(namespace, &prometheus, lower, raise).await
+        fault.check(namespace, &prometheus, lower, raise).await?;
+
+        // The operator's own account may read pods, and may not forward their ports.
+        let kubeconfig = kubeconfig_of_account(cluster, "orlop-operator").await?;
+        let restricted = format!("--kubeconfig={}", kubeconfig.display());
+        let report = cluster.orlop_succeeds(&["doctor", &restricted]).await;
+        fs::remove_file(kubeconfig)?;
+        let report = report?;
+        let is_left_out = report.contains("pods/portforward") && !report.contains(" memory ");
+        ensure!(is_left_out, "{report}");
+        Ok(())
     })
     .await
 }
