@@ -26,7 +26,7 @@ pub(crate) use rendering::{Rendering, all_crash, choose, needs_image, older_defa
 pub(crate) use services::{headless, service};
 pub(crate) use stateful_set::{DataNodes, Mounted};
 pub(crate) use volumes::{
-    Storage, Volumes, has_source, is_emptied, is_waiting, may_have_data, set_emptied,
+    Storage, Volumes, has_source, is_emptied, is_of_node, is_waiting, may_have_data, set_emptied,
 };
 
 use crate::{

@@ -329,7 +329,7 @@ impl Volumes {
     ) -> impl Iterator<Item = &'a PersistentVolumeClaim> {
         observed.claims.iter().filter(|claim| {
             let mut removed = self.removed.iter();
-            metadata::label(&claim.metadata, labels::ROLE) != Some(labels::BACKUP_ROLE)
+            is_of_node(claim)
                 && !removed.any(|name| claim.metadata.name.as_ref() == Some(&name.name))
         })
     }
@@ -337,6 +337,11 @@ impl Volumes {
     fn is_wanted(&self, storage: &Storage) -> bool {
         storage.size.units() == self.size().units() && storage.class == self.wanted.class
     }
+}
+
+/// Whether the claim is not that of a backup server. That of a node may have a role too, such as its replica set.
+pub(crate) fn is_of_node(claim: &PersistentVolumeClaim) -> bool {
+    metadata::label(&claim.metadata, labels::ROLE) != Some(labels::BACKUP_ROLE)
 }
 
 /// Whether the claim is that of a node that has left its cluster.

@@ -20,8 +20,8 @@ use super::backup::restores;
 use crate::{
     Observed, Report, Writes,
     engine::soon,
-    kube::{labels, metadata},
-    tier::Tier,
+    kube::metadata,
+    tier::{self, Tier},
 };
 
 /// Annotation with a copy of `status.restore`.
@@ -95,10 +95,7 @@ fn has_records(status: &DatabaseTierStatus) -> bool {
 /// volumes. A user may also have deleted the claims, to start without data.
 fn are_volumes_kept(keys: &Secret, observed: &Observed) -> bool {
     let mut owners = keys.metadata.owner_references.iter().flatten();
-    // Only the claims of nodes have no role.
-    let mut claims = observed.claims.iter();
-    owners.next().is_none()
-        && claims.any(|claim| metadata::label(&claim.metadata, labels::ROLE).is_none())
+    owners.next().is_none() && observed.claims.iter().any(tier::is_of_node)
 }
 
 fn status_from(keys: &Secret, tier: &Tier) -> Result<DatabaseTierStatus, Box<RootCause>> {

@@ -113,7 +113,12 @@ impl Restores {
         simulation.run_pods();
         for mut pod in std::mem::take(&mut simulation.observed.pods) {
             let name = pod.metadata.name.clone().unwrap();
-            let claim = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": format!("data-{name}")}, "status": {"phase": "Bound"}});
+            let set = simulation
+                .child(Kind::StatefulSet, name.trim_end_matches("-0"))
+                .unwrap();
+            // Kubernetes copies the labels of the selector to the claim, and the role is one of them.
+            let labels = &set["spec"]["selector"]["matchLabels"];
+            let claim = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": format!("data-{name}"), "labels": labels}, "status": {"phase": "Bound"}});
             let exists = simulation
                 .claims
                 .iter()
@@ -121,9 +126,6 @@ impl Restores {
             if !exists && !name.contains("mongos") {
                 simulation.claims.push(claim);
             }
-            let set = simulation
-                .child(Kind::StatefulSet, name.trim_end_matches("-0"))
-                .unwrap();
             pod.metadata.labels =
                 serde_json::from_value(set["spec"]["template"]["metadata"]["labels"].clone())
                     .unwrap();
