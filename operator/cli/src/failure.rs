@@ -50,7 +50,7 @@ impl fmt::Display for Failure {
 
 /// Returns the chain of causes in one line. It ends with the answer of the API server: the cause of that
 /// is the same answer as a data structure.
-fn describe(error: &anyhow::Error) -> String {
+pub(crate) fn describe(error: &anyhow::Error) -> String {
     let mut causes = Vec::new();
     for cause in error.chain() {
         if let Some(kube::Error::Api(status)) = cause.downcast_ref() {

@@ -21,7 +21,7 @@ use serde::de::DeserializeOwned;
 use super::memory::{self, Memory};
 use crate::{
     cluster::{Cluster, list_all},
-    installed,
+    failure, installed,
 };
 
 /// A list is `None` if the user may not read it.
@@ -150,7 +150,7 @@ impl Facts {
                         self.forbidden.insert("pods/portforward".to_owned());
                         None
                     }
-                    answer => Some(answer.map_err(|error| format!("{error:#}"))),
+                    answer => Some(answer.map_err(|error| failure::describe(&error))),
                 }
             } else {
                 None

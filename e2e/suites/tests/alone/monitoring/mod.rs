@@ -258,12 +258,7 @@ async fn an_alert_and_the_doctor_warn_while_the_operator_uses_most_of_its_memory
         let fault = faults::MEMORY;
         fault.check(namespace, &prometheus, lower, raise).await?;
 
-        // The operator's own account may read pods, and may not forward their ports.
-        let kubeconfig = kubeconfig_of_account(cluster, "orlop-operator").await?;
-        let restricted = format!("--kubeconfig={}", kubeconfig.display());
-        let report = cluster.orlop_succeeds(&["doctor", &restricted]).await;
-        fs::remove_file(kubeconfig)?;
-        let report = report?;
+        let report = doctor_of_a_viewer(cluster, namespace.name()).await?;
         let is_left_out = report.contains("pods/portforward") && !report.contains(" memory ");
         ensure!(is_left_out, "{report}");
         Ok(())
@@ -319,6 +314,25 @@ async fn every_alert_has_a_fault_and_the_default_rules_pass_their_cases() -> Res
     let status = tokio::time::timeout(WAIT_MAX, status).await??;
     ensure!(status.success(), "promtool has failed");
     Ok(())
+}
+
+/// The report for an account with the role `view`, which may read pods and may not forward their ports.
+async fn doctor_of_a_viewer(cluster: &Cluster, binding: &str) -> Result<String> {
+    let kubeconfig = kubeconfig_of_account(cluster, "default").await?;
+    let account = format!("--serviceaccount={OPERATOR_NAMESPACE}:default");
+    let kind = "clusterrolebinding";
+    let create = ["create", kind, binding, "--clusterrole=view", &account];
+    cluster.kubectl(&create).await?;
+    let as_viewer = format!("--kubeconfig={}", kubeconfig.display());
+    let report = eventually(WAIT_MAX, "the viewer sees the operator", async || {
+        let report = cluster.orlop_succeeds(&["doctor", &as_viewer]).await?;
+        ensure!(report.contains("orlop-operator runs"), "{report}");
+        Ok(report)
+    })
+    .await;
+    cluster.kubectl(&["delete", kind, binding]).await?;
+    fs::remove_file(kubeconfig)?;
+    report
 }
 
 async fn open_shop(namespace: &TestNamespace) -> Result<Shop> {
