@@ -5,7 +5,7 @@
 # `cargo xtask up --context NAME` does that and installs them. docs/guides/install.md has the details.
 
 # Its libc must not be newer than that of the images.
-ARG ORLOP_RUST_IMAGE=docker.io/library/rust:1.95-slim-bookworm
+ARG ORLOP_RUST_IMAGE=docker.io/library/rust:1.100-slim-bookworm
 # Its micromamba downloads the tools for the backups of MongoDB. Without those, any image will do.
 ARG ORLOP_MICROMAMBA_IMAGE=docker.io/mambaorg/micromamba:2
 

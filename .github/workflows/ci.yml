@@ -18,7 +18,7 @@ jobs:
     timeout-minutes: 120
     # The local Kubernetes needs Debian, root, and its own cgroups, mounts and network namespaces.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --cgroupns=host --init
     steps:
     - uses: actions/checkout@v5

@@ -18,7 +18,7 @@ jobs:
     timeout-minutes: 90
     # Images are made of Debian packages.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
     steps:
     - uses: actions/checkout@v5
       with:

@@ -14,7 +14,7 @@ jobs:
   advisories:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
     - uses: actions/checkout@v5
       with:
@@ -67,7 +67,7 @@ jobs:
     timeout-minutes: 360
     # The local Kubernetes needs Debian, root, and its own cgroups, mounts and network namespaces.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --cgroupns=host --init
     steps:
     - uses: actions/checkout@v5

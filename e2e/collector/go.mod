@@ -1,7 +1,7 @@
 // The OpenTelemetry Collector at the version of the chart.
 module orlop.dev/e2e/collector
 
-go 1.26.3
+go 1.27.0
 
 require (
 	github.com/open-telemetry/opentelemetry-collector-contrib/connector/failoverconnector v0.146.0

@@ -296,9 +296,9 @@ fn digest(layout: &Layout, program: &Program) -> anyhow::Result<String> {
     digest.update(flags_of(program.module).concat());
     digest.update(linker_flags(layout, program.module)?);
     let compiler = output(Command::new("go").arg("version"), QUERY_LIMIT)
-        .context("Kubernetes is built with Go; install Go 1.26 or newer")?;
+        .context("Kubernetes is built with Go; install Go 1.27 or newer")?;
     digest.update(compiler);
-    Ok(format!("{:x}", digest.finalize()))
+    Ok(hex::encode(digest.finalize()))
 }
 
 /// Where the source of a dependency of a module is.

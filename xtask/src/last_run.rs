@@ -167,7 +167,7 @@ impl Run<'_> {
                 content.with_context(|| format!("failed to read {name}"))?,
             ));
         }
-        Ok(Some(format!("{:.16x}", digest.finalize())))
+        Ok(Some(hex::encode(&digest.finalize()[..8])))
     }
 
     fn git(&self, words: &str, further: &[impl AsRef<str>]) -> Result<String> {

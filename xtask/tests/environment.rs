@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 const XTASK: &str = env!("CARGO_BIN_EXE_xtask");
-const LIBRARY: &str = "target/debug/deps/libserde-1.rlib";
+const LIBRARY: &str = "target/debug/build/serde/1/out/libserde-1.rlib";
+const OWN_LIBRARY: &str = "target/debug/build/own/2/out/libown-2.rlib";
 const IMAGE: &str = "runtime-services/images/one/image.toml";
 const LAYER: &str = "target/images/base/1/layer.tar";
 const UNFINISHED_LAYER: &str = "target/images/base/2.unfinished/layer.tar";
@@ -44,7 +45,7 @@ fn stored_dependencies_are_restored_without_the_crates_of_the_workspace() {
     checkout.write("target/debug.new/left", "of an interrupted run");
     checkout.dependencies("restore");
     assert_eq!(fs::read(checkout.0.join(LIBRARY)).unwrap(), b"compiled");
-    assert!(!checkout.0.join("target/debug/deps/libown-2.rlib").exists());
+    assert!(!checkout.0.join(OWN_LIBRARY).exists());
 }
 
 #[test]
@@ -127,11 +128,12 @@ impl Checkout {
         }
         for (path, content) in [
             ("Cargo.toml", "[profile.dev]\n"),
-            ("Cargo.lock", "name = \"serde\"\nsource = \"registry\"\n"),
-            ("target/debug/deps/serde-1.d", "/registry/src/serde/lib.rs"),
+            (
+                "Cargo.lock",
+                "name = \"own\"\nname = \"serde\"\nsource = \"registry\"\n",
+            ),
             (LIBRARY, "compiled"),
-            ("target/debug/deps/own-2.d", "own/src/lib.rs"),
-            ("target/debug/deps/libown-2.rlib", "compiled"),
+            (OWN_LIBRARY, "compiled"),
             (IMAGE, "packages = ['one']"),
             (LAYER, "unpacked"),
             (UNFINISHED_LAYER, "unpacked"),

@@ -74,7 +74,7 @@ impl Server {
             .header("authorization", format!("Bearer {token}"))
             .header("content-type", "application/json")
             .body(Full::<Bytes>::from(
-                call.body.as_ref().map(Value::to_string).unwrap_or_default(),
+                call.body.as_ref().map_or_default(Value::to_string),
             ))?;
         let client = Client::builder(TokioExecutor::new()).build_http();
         let (head, body) = timeout(TIMEOUT, client.request(request))

@@ -1,7 +1,7 @@
 // The linter of GitHub workflows, at one version.
 module orlop.dev/e2e/delivery/actionlint
 
-go 1.26.1
+go 1.27.0
 
 tool github.com/rhysd/actionlint/cmd/actionlint
 

@@ -1,7 +1,7 @@
 // Argo CD at one version. Common dependencies have the versions of e2e/cluster, so they are compiled once.
 module orlop.dev/e2e/delivery/argocd
 
-go 1.26.3
+go 1.27.0
 
 require (
 	github.com/argoproj/argo-cd/v3 v3.5.3

@@ -1,7 +1,7 @@
 // Cases for the scripts of integrations/argocd. The versions of Lua are those of Argo CD.
 module orlop.dev/e2e/delivery/lua
 
-go 1.26.1
+go 1.27.0
 
 require (
 	github.com/yuin/gopher-lua v1.1.2

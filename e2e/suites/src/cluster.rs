@@ -249,14 +249,15 @@ fn text(output: &Output) -> String {
     String::from_utf8_lossy(&text).into_owned()
 }
 
-/// Path of a program of this workspace, which lies beside the test programs.
+/// Path of a program of this workspace, from the same build as the running test.
 ///
 /// # Errors
 /// When it is not built.
 pub fn built(name: &str) -> Result<PathBuf> {
     let test = env::current_exe()?;
-    // A test lies in `deps`, and a benchmark in the folder above.
-    let directory = test.ancestors().skip(1).find(|it| !it.ends_with("deps"));
+    // A benchmark lies in the folder of the programs, and a test in its `build/PACKAGE/HASH/out`.
+    let is_test = test.parent().is_some_and(|folder| folder.ends_with("out"));
+    let directory = test.ancestors().nth(if is_test { 5 } else { 1 });
     let program = directory.context("the program has no folder")?.join(name);
     ensure!(
         program.exists(),

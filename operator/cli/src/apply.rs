@@ -300,7 +300,7 @@ async fn take_over(api: &Api<DynamicObject>, name: &str, title: &str) -> anyhow:
     loop {
         let stored = api.get_opt(name).await;
         let stored = stored.with_context(|| format!("failed to read {title}"))?;
-        let metadata = stored.map(|stored| stored.metadata).unwrap_or_default();
+        let metadata = stored.map_or_default(|stored| stored.metadata);
         let managed = metadata.managed_fields.unwrap_or_default();
         let Some(managed) = ownership::take_over(&managed, FIELD_MANAGER) else {
             return Ok(());

@@ -21,7 +21,6 @@ pub enum Failure {
 pub(crate) const USAGE: u8 = 2;
 
 impl Failure {
-    #[must_use]
     pub fn exit_code(&self) -> ExitCode {
         ExitCode::from(match self {
             Self::Error(_) => 1,

@@ -57,7 +57,6 @@ use clap::{CommandFactory as _, FromArgMatches as _};
 use args::{Args, Verb};
 
 /// Parses the command line and runs one verb. `name` is the name of the program in its help.
-#[must_use]
 pub fn main(name: &'static str) -> ExitCode {
     let command = Args::command().name(name).bin_name(name);
     let parsed = command

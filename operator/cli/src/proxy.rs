@@ -32,7 +32,7 @@ impl ProxyVariables {
         let Self { proxy, exceptions } = self;
         let host = server.host().unwrap_or_default().trim_matches(['[', ']']);
         let is_loopback = host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
-        let matcher = Matcher::builder().https(proxy).no(exceptions).build();
+        let matcher = Matcher::builder().https(proxy).no(exceptions).build_lossy();
         if is_loopback || host == "localhost" || matcher.intercept(server).is_none() {
             return Ok(None);
         }

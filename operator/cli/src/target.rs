@@ -99,7 +99,7 @@ impl<K: TargetKind> Target<K> {
             }
         }
         if found.is_empty() {
-            let name = name.map(|name| format!(" '{name}'")).unwrap_or_default();
+            let name = name.map_or_default(|name| format!(" '{name}'"));
             let (kind, namespace) = (K::KIND, cluster.namespace());
             return Err(anyhow!(
                 "there is no {kind}{name} in the namespace {namespace}"

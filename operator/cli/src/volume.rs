@@ -100,7 +100,7 @@ impl Volume {
             // Such a volume is found only by its own name.
             _ => !volume.has_ended_backups(),
         });
-        let name = name.map(|name| format!(" '{name}'")).unwrap_or_default();
+        let name = name.map_or_default(|name| format!(" '{name}'"));
         anyhow::ensure!(
             !found.is_empty(),
             "there is no shared volume{name} in the namespace {}",

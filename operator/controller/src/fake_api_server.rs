@@ -2,7 +2,6 @@
 
 use std::{
     collections::VecDeque,
-    convert::Infallible,
     sync::{Arc, Mutex},
 };
 
@@ -34,7 +33,7 @@ pub(crate) fn client(answer: impl Fn(Call) -> Reply + Send + Sync + 'static) -> 
             let body = serde_json::from_slice(&bytes).unwrap_or_default();
             let (code, reply) = answer(Call { line, body });
             let reply = Body::from(serde_json::to_vec(&reply).unwrap());
-            Ok::<_, Infallible>(Response::builder().status(code).body(reply).unwrap())
+            Ok::<_, !>(Response::builder().status(code).body(reply).unwrap())
         }
     });
     Client::new(service, "default")

@@ -127,7 +127,7 @@ impl Connection {
         for (name, value) in &self.headers {
             request = request.header(name, value);
         }
-        let body = body.map(Value::to_string).unwrap_or_default();
+        let body = body.map_or_default(Value::to_string);
         let request = request
             .body(body.into())
             .map_err(|error| ReadFailure::Failed(format!("invalid request: {error}")))?;

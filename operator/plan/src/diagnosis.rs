@@ -298,7 +298,7 @@ fn is_out_of_memory(ended: &ContainerStateTerminated) -> bool {
 
 fn last_output(ended: &ContainerStateTerminated) -> String {
     let line = ended.message.as_deref().and_then(last_line);
-    line.map(|line| format!(": {line}")).unwrap_or_default()
+    line.map_or_default(|line| format!(": {line}"))
 }
 
 /// An API that has ended because its types do not fit the tables. One exit is enough, because each start has the same

@@ -144,7 +144,7 @@ impl Facts<'_> {
     fn is_overdue(&self, reason: Option<Reason>) -> bool {
         let within = match self.cause.remedy {
             Some(remedy) => remedy.within.filter(|_| remedy.field.is_none()),
-            None => Some(Remedy::USUAL_WAIT).filter(|_| self.cause.fix.is_empty()),
+            None => self.cause.fix.is_empty().then_some(Remedy::USUAL_WAIT),
         };
         // These name what they wait for.
         let has_advice = matches!(

@@ -1,7 +1,7 @@
 //! The part of a backup server that is the same for all engines: its status, its routes, the queue of
 //! requested backups, and the repetition of failed ones.
 
-use std::{collections::VecDeque, convert::Infallible, future::pending, sync::Arc, time::Duration};
+use std::{collections::VecDeque, future::pending, sync::Arc, time::Duration};
 
 use anyhow::{Context as _, Result};
 use axum::{
@@ -138,7 +138,7 @@ impl<E: Engine> Server<E> {
                     status.backups = content.backups;
                     status.until = content.until;
                     status.last_timeline = content.last_timeline;
-                    status.space = usage.map(Usage::space).unwrap_or_default();
+                    status.space = usage.map_or_default(Usage::space);
                     // Only a comparison with the database can end this problem.
                     let earlier = status
                         .problem
@@ -171,7 +171,7 @@ impl<E: Engine> Server<E> {
         self.config.s3.is_none().then_some(STORE_DIR)
     }
 
-    async fn keep_reading(&self) -> Infallible {
+    async fn keep_reading(&self) -> ! {
         loop {
             self.read().await;
             let has_failed = self.status.borrow().problem.is_some();
@@ -185,7 +185,7 @@ impl<E: Engine> Server<E> {
     }
 
     /// Makes the backups.
-    async fn protect(&self) -> Result<Infallible> {
+    async fn protect(&self) -> Result<!> {
         let Some(protected) = &self.config.protects else {
             return pending().await;
         };

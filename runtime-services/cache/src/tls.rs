@@ -10,7 +10,7 @@ use bytes::{Buf as _, BytesMut};
 use mio::net::TcpStream;
 use rustls::{
     ClientConfig, ClientConnection, Connection, RootCertStore, ServerConfig, ServerConnection,
-    crypto::ring,
+    crypto::{CryptoProvider, ring},
     pki_types::{CertificateDer, PrivateKeyDer, ServerName, pem::PemObject as _},
 };
 
@@ -47,7 +47,7 @@ impl Acceptor {
             .and_then(Iterator::collect)
             .map_err(io::Error::other)?;
         let key = PrivateKeyDer::from_pem_file(folder.join("tls.key")).map_err(io::Error::other)?;
-        let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let config = ServerConfig::builder_with_provider(provider())
             .with_safe_default_protocol_versions()
             .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, key))
             .map_err(io::Error::other)?;
@@ -81,7 +81,7 @@ impl Connector {
         if roots.is_empty() {
             return Err(io::Error::other("no certificate of an authority was found"));
         }
-        let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let config = ClientConfig::builder_with_provider(provider())
             .with_safe_default_protocol_versions()
             .map_err(io::Error::other)?
             .with_root_certificates(roots)
@@ -150,4 +150,9 @@ impl Tls {
     pub(crate) fn end(&mut self) {
         self.connection.send_close_notify();
     }
+}
+
+#[expect(deprecated, reason = "ring has no post-quantum key exchange")]
+fn provider() -> Arc<CryptoProvider> {
+    Arc::new(ring::default_provider())
 }

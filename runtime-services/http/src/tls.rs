@@ -53,6 +53,7 @@ impl Authorities {
     }
 
     pub(crate) fn config(self) -> ClientConfig {
+        #[expect(deprecated, reason = "ring is the only provider that is compiled")]
         let config = ClientConfig::builder().with_root_certificates(self.0);
         config.with_no_client_auth()
     }

@@ -18,6 +18,7 @@ const REDIRECT: &[u8] = b"HTTP/1.1 302 Found\r\nlocation: /\r\nconnection: close
 async fn only_a_trusted_server_is_asked_and_its_redirect_is_returned() {
     let [own, other] =
         [HOST; 2].map(|host| rcgen::generate_simple_self_signed([host.into()]).unwrap());
+    #[expect(deprecated, reason = "ring is the only provider that is compiled")]
     let config = ServerConfig::builder().with_no_client_auth();
     let config = config.with_single_cert(vec![own.cert.der().clone()], own.signing_key.into());
     let acceptor = TlsAcceptor::from(Arc::new(config.unwrap()));

@@ -135,12 +135,12 @@ fn tls(
     roots.add(CertificateDer::from_pem_slice(authority.as_bytes())?)?;
     let identity = identity.as_bytes();
     let certificate = CertificateDer::from_pem_slice(identity)?;
-    Ok(
-        ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
-            .with_safe_default_protocol_versions()?
-            .with_root_certificates(roots)
-            .with_client_auth_cert(vec![certificate], PrivateKeyDer::from_pem_slice(identity)?)?,
-    )
+    #[expect(deprecated, reason = "ring has no post-quantum key exchange")]
+    let provider = Arc::new(ring::default_provider());
+    Ok(ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()?
+        .with_root_certificates(roots)
+        .with_client_auth_cert(vec![certificate], PrivateKeyDer::from_pem_slice(identity)?)?)
 }
 
 fn message(command: &RawDocument) -> Result<Vec<u8>, Error> {

@@ -99,7 +99,7 @@ impl Cluster {
             config,
             identity: Identity {
                 origin,
-                line: format!("{hash:.16x}"),
+                line: hex::encode(&hash[..8]),
                 restores,
                 is_draining,
             },

@@ -123,10 +123,7 @@ impl History {
 
     /// The position at which the timeline begins.
     pub(crate) fn start(&self) -> Position {
-        self.ancestors
-            .last()
-            .map(|(_, end)| *end)
-            .unwrap_or_default()
+        self.ancestors.last().map_or_default(|(_, end)| *end)
     }
 
     /// Each ancestor of which this history has a part, with the position at which that part begins.

@@ -1,7 +1,6 @@
 //! Starts and stops other programs.
 
 use std::{
-    convert::Infallible,
     ffi::OsStr,
     path::Path,
     process::{Output, Stdio},
@@ -77,7 +76,7 @@ pub(crate) fn cause(log: &str) -> Option<&str> {
 ///
 /// # Errors
 /// The image does not have the program.
-pub(crate) async fn keep_running(mut command: Command) -> Result<Infallible> {
+pub(crate) async fn keep_running(mut command: Command) -> Result<!> {
     loop {
         let status = spawn(&mut command)?.wait().await?;
         tracing::warn!(program = %name(&command), %status, "a server has ended and starts again");

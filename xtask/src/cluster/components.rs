@@ -418,7 +418,7 @@ fn digest(program: &Program, version: &str, files: &[PathBuf]) -> anyhow::Result
             fs::read(file).with_context(|| format!("failed to read {}", file.display()))?;
         digest.update(content);
     }
-    Ok(format!("{:x}", digest.finalize()))
+    Ok(hex::encode(digest.finalize()))
 }
 
 fn flags<const N: usize>(pairs: [(&str, String); N]) -> Vec<String> {

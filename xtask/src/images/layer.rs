@@ -106,7 +106,7 @@ impl Layer {
 
 /// The hash in the notation of image formats: `sha256:...`.
 pub(super) fn digest(bytes: &[u8]) -> String {
-    format!("sha256:{:x}", Sha256::digest(bytes))
+    format!("sha256:{}", hex::encode(Sha256::digest(bytes)))
 }
 
 /// Whether a pattern matches the path or one of its parent directories.
@@ -170,8 +170,7 @@ impl Tree {
             let mode = entry.header().mode()? & 0o1777;
             let target = entry
                 .link_name()?
-                .map(std::borrow::Cow::into_owned)
-                .unwrap_or_default();
+                .map_or_default(std::borrow::Cow::into_owned);
             let node = match entry.header().entry_type() {
                 EntryType::Directory => Node::directory(mode),
                 EntryType::Regular => {

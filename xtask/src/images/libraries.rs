@@ -53,7 +53,7 @@ const MAVEN: Download = Download {
         "--batch-mode",
         "--quiet",
         "--strict-checksums",
-        "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies",
+        "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies",
         "-DincludeScope=runtime",
         "-DoutputDirectory=jars",
     ],

@@ -1,7 +1,7 @@
 // CloudNativePG's operator, at one version, built from the Go module proxy.
 module orlop.dev/e2e/bench/peers/cloudnative-pg
 
-go 1.26.6
+go 1.27.0
 
 tool github.com/cloudnative-pg/cloudnative-pg/cmd/manager
 

@@ -1,7 +1,7 @@
 // KEDA's operator and metrics adapter, at one version, built from the Go module proxy.
 module orlop.dev/e2e/bench/peers/keda
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	github.com/kedacore/keda/v2/cmd/adapter

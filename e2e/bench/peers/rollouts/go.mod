@@ -1,7 +1,7 @@
 // Argo Rollouts' controller, at one version, built from the Go module proxy.
 module orlop.dev/e2e/bench/peers/rollouts
 
-go 1.26.1
+go 1.27.0
 
 tool github.com/argoproj/argo-rollouts/cmd/rollouts-controller
 

@@ -97,12 +97,7 @@ impl Cache {
 
     /// The pod of the only primary, and its zone.
     pub async fn primary(&self) -> Result<(Pod, String)> {
-        let nodes = self
-            .object()
-            .await?
-            .status
-            .map(|it| it.nodes)
-            .unwrap_or_default();
+        let nodes = self.object().await?.status.map_or_default(|it| it.nodes);
         let primary = nodes.iter().find(|it| it.role == Some(CacheRole::Primary));
         let primary = primary.with_context(|| format!("no primary in {}", describe(&nodes)))?;
         let pod = self
@@ -215,7 +210,7 @@ impl Cache {
 
 fn ready_nodes(cache: CacheTier) -> Result<Vec<CacheNode>> {
     let readiness = readiness(&cache)?;
-    let nodes = cache.status.map(|status| status.nodes).unwrap_or_default();
+    let nodes = cache.status.map_or_default(|status| status.nodes);
     ensure!(readiness.ready, "{readiness}; {}", describe(&nodes));
     Ok(nodes)
 }

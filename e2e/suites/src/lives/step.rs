@@ -11,7 +11,7 @@ use std::{collections::BTreeSet, fmt, str::FromStr};
 
 use anyhow::{Context as _, Error, Result};
 use rand::{
-    Rng as _, SeedableRng as _,
+    RngExt as _, SeedableRng as _,
     rngs::StdRng,
     seq::{IndexedRandom as _, SliceRandom as _},
 };

@@ -3,7 +3,6 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    convert::Infallible,
     mem::swap,
     net::SocketAddr,
     ops::Range,
@@ -88,7 +87,7 @@ impl Witness {
     }
 
     /// Writes during all steps.
-    pub(crate) async fn keep_writing(&self) -> Infallible {
+    pub(crate) async fn keep_writing(&self) -> ! {
         let mut was_failing = false;
         loop {
             sleep(PAUSE).await;

@@ -222,7 +222,7 @@ impl Management {
             .uri(path)
             .header("authorization", &self.authorization)
             .header("content-type", "application/json")
-            .body(body.map(|body| body.to_string()).unwrap_or_default())?;
+            .body(body.map_or_default(|body| body.to_string()))?;
         let response = send(self.address, request).await?;
         ensure!(
             response.status.is_success(),

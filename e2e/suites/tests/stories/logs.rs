@@ -103,7 +103,7 @@ fn spans_are_connected(spans: &[Value]) -> Result<()> {
     };
     let with_parent = |span: &Value| {
         let parent = spans.iter().find(|it| it["spanId"] == span["parentSpanId"]);
-        (name(span), parent.map(name).unwrap_or_default())
+        (name(span), parent.map_or_default(name))
     };
     let found: BTreeSet<_> = spans.iter().map(with_parent).collect();
     let expected = [

@@ -1,7 +1,7 @@
 //! Shows how far a long backup or restore has come. The agents write that into their logs, because a status
 //! that changes every few seconds would load the API server.
 
-use std::{convert::Infallible, future::pending, time::Duration};
+use std::{future::pending, time::Duration};
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::{Api, ResourceExt as _, api::LogParams};
@@ -15,7 +15,7 @@ const INTERVAL: Duration = Duration::from_secs(5);
 const AGE_SECS_MAX: i64 = 10;
 
 /// Prints each new line of the selected pod, until the future is dropped.
-pub(super) async fn show(selector: &str, cluster: &Cluster) -> Infallible {
+pub(super) async fn show(selector: &str, cluster: &Cluster) -> ! {
     let mut shown = String::new();
     loop {
         sleep(INTERVAL).await;
@@ -27,7 +27,7 @@ pub(super) async fn show(selector: &str, cluster: &Cluster) -> Infallible {
             Ok(_) => (),
             Err(error) => {
                 Failure::warn(&error.context("the progress is not shown"));
-                return pending().await;
+                pending::<()>().await;
             }
         }
     }

@@ -1,6 +1,6 @@
 //! A local port that leads through the Kubernetes API to a node of a database.
 
-use std::{convert::Infallible, ffi::OsStr, net::Ipv4Addr, sync::Arc};
+use std::{ffi::OsStr, net::Ipv4Addr, sync::Arc};
 
 use anyhow::Context as _;
 use orlop_contract::postgres::{DATABASE, PORT, PRIMARY, STANDBY, USER, USER_PASSWORD};
@@ -63,7 +63,7 @@ impl Tunnel {
     }
 
     /// The database limits the number of connections.
-    async fn serve(self: Arc<Self>, listener: TcpListener) -> anyhow::Result<Infallible> {
+    async fn serve(self: Arc<Self>, listener: TcpListener) -> anyhow::Result<!> {
         loop {
             let accepted = listener.accept().await;
             let (client, _) = accepted.context("failed to accept a connection")?;

@@ -19,7 +19,7 @@ pub(super) fn findings(facts: &Facts) -> Vec<Finding> {
     let extent = facts.nodes.as_deref().and_then(extent);
     let has_zones = extent.is_some_and(|it| it.zones > 1);
     let classes = facts.storage_classes.as_deref();
-    findings.extend(classes.map(|it| storage(it, has_zones)).unwrap_or_default());
+    findings.extend(classes.map_or_default(|it| storage(it, has_zones)));
     findings
 }
 

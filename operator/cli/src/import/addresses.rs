@@ -77,7 +77,7 @@ impl<'a> Address<'a> {
             ..
         } = self;
         let at = if login.is_empty() { "" } else { "@" };
-        let port = self.port.map(|port| format!(":{port}")).unwrap_or_default();
+        let port = self.port.map_or_default(|port| format!(":{port}"));
         format!("{scheme}{login}{at}{host}{port}{rest}")
     }
 

@@ -91,8 +91,7 @@ pub(super) fn take(
     for entry in container.rest.take("volumes").items() {
         let parts: Vec<_> = entry
             .text()
-            .map(|text| text.split(':').collect())
-            .unwrap_or_default();
+            .map_or_default(|text| text.split(':').collect());
         let (source, target, is_read_only) = match parts[..] {
             [] => (
                 entry.text_of("source"),

@@ -266,7 +266,7 @@ impl Comparison<'_> {
         Some(Release {
             from: from.map(str::to_owned),
             to: to.to_owned(),
-            causes: from.map(|_| self.causes(old, new)).unwrap_or_default(),
+            causes: from.map_or_default(|_| self.causes(old, new)),
             gate: gate.filter(|_| phases.contains(&ReleasePhase::Gated)),
             checks: checks.collect(),
             phases,

@@ -349,7 +349,7 @@ impl Forecast {
             self.namespace.store(&object, manager, now)?;
         }
         let earlier = self.writes.remove(&target);
-        let mut operations = earlier.map(|(_, it)| it).unwrap_or_default();
+        let mut operations = earlier.map_or_default(|(_, it)| it);
         operations.insert(operation);
         self.writes.insert(target, (object, operations));
         Ok(None)

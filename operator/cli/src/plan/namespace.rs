@@ -95,7 +95,7 @@ impl Namespace {
         }
         let mut stored = Object::from_value(name.kind, value)?;
         let is_resized = live.map(replicas) != Some(replicas(object));
-        let known = live.map(|live| live.metadata().clone()).unwrap_or_default();
+        let known = live.map_or_default(|live| live.metadata().clone());
         *stored.metadata_mut() = ObjectMeta {
             uid: known.uid.or_else(|| Some(self.new_uid(&name))),
             creation_timestamp: known.creation_timestamp.or(Some(Time(now))),

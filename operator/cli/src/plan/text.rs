@@ -130,7 +130,7 @@ fn flow(planned: &PlannedFlow) -> Fact {
 fn facts(component: &Component) -> Vec<Fact> {
     let mut facts = Vec::new();
     let release = component.release.as_ref();
-    let causes = release.map(|it| &*it.causes).unwrap_or_default();
+    let causes = release.map_or_default(|it| &*it.causes);
     let others = component.fields.iter().filter(|it| !causes.contains(it));
     facts.extend(paths("cause", causes.iter()));
     facts.extend(paths("field", others));

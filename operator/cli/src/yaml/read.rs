@@ -92,9 +92,14 @@ impl<'a> Reader<'a> {
         let error = |message: String| Error { line, message };
         let tag = event.tag().map(|tag| tag.suffix().to_owned());
         let (anchor, content) = match event {
-            Event::Scalar(text, style, anchor, tag) => {
-                let is_plain = style == ScalarStyle::Plain;
-                let value = match scalar::resolve(&text, is_plain, tag.as_deref()) {
+            Event::Scalar {
+                value: text,
+                style,
+                anchor_id: anchor,
+                tag,
+                ..
+            } => {
+                let value = match scalar::resolve(&text, is_plain(style), tag.as_deref()) {
                     Ok(Value::Null) => Value::Null,
                     _ if self.dialect == Dialect::Compose => Value::from(&*text),
                     resolved => resolved.map_err(error)?,
@@ -103,10 +108,14 @@ impl<'a> Reader<'a> {
                 let written = is_converted.then(|| text.into_owned());
                 (anchor, Content::Scalar { value, written })
             }
-            Event::SequenceStart(style, anchor, _) => (anchor, self.list(style)?),
-            Event::MappingStart(style, anchor, _) => (anchor, self.map(style)?),
-            Event::Alias(anchor) => {
-                let target = self.anchors.get(&anchor);
+            Event::SequenceStart {
+                style, anchor_id, ..
+            } => (anchor_id, self.list(style)?),
+            Event::MappingStart {
+                style, anchor_id, ..
+            } => (anchor_id, self.map(style)?),
+            Event::Alias { anchor_id, .. } => {
+                let target = self.anchors.get(&anchor_id);
                 let target = target
                     .ok_or_else(|| error("an anchor must not contain its own alias".to_owned()))?;
                 let copy = copy(target, &mut self.copies, line)?;
@@ -126,7 +135,7 @@ impl<'a> Reader<'a> {
         let mut entries = Vec::new();
         loop {
             let (event, span) = self.next_inside()?;
-            if event == Event::SequenceEnd {
+            if matches!(event, Event::SequenceEnd { .. }) {
                 return Ok(Content::List(entries));
             }
             self.check_indentation(style, &span)?;
@@ -138,13 +147,13 @@ impl<'a> Reader<'a> {
         let mut entries = BTreeMap::new();
         loop {
             let (event, span) = self.next_inside()?;
-            if event == Event::MappingEnd {
+            if matches!(event, Event::MappingEnd { .. }) {
                 return Ok(Content::Map(entries));
             }
             self.check_indentation(style, &span)?;
             let line = span.start.line();
-            let is_merge =
-                event.tag().is_none() && event.scalar() == Some(("<<", ScalarStyle::Plain));
+            let is_merge = event.tag().is_none()
+                && matches!(event.scalar(), Some(("<<", style)) if is_plain(style));
             let name = self.node(event, &span)?;
             let (event, span) = self.next_inside()?;
             let value = self.node(event, &span)?;
@@ -184,6 +193,10 @@ impl<'a> Reader<'a> {
         }
         Ok(())
     }
+}
+
+const fn is_plain(style: ScalarStyle) -> bool {
+    matches!(style, ScalarStyle::Plain { .. })
 }
 
 fn is_indented_with_tab(line: &str) -> bool {

@@ -158,7 +158,7 @@ mod tests {
             let value = json!({"data": {"text": text}, "binaryData": {"bytes": "AP8="}});
             let object = Arc::new(serde_json::from_value::<ConfigMap>(value).unwrap());
             let kept = packer.keep(&object);
-            assert!(packer.object(&ObjectKey::new("", ""), &kept) == Some(object));
+            assert_eq!(packer.object(&ObjectKey::new("", ""), &kept), Some(object));
         }
     }
 

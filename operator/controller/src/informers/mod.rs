@@ -131,9 +131,7 @@ impl Informers {
     /// Objects of this kind whose labels or references name the owner.
     pub(crate) fn of_owner(&self, kind: Kind, owner: &Owner<'_>) -> Vec<Object> {
         let objects = self.objects(kind);
-        objects
-            .map(|objects| objects.of_owner(owner))
-            .unwrap_or_default()
+        objects.map_or_default(|objects| objects.of_owner(owner))
     }
 
     /// Whether all changes of this kind in the namespace up to this version have been received.

@@ -46,7 +46,7 @@ impl Writes {
     ) -> Self {
         let desired: BTreeSet<_> = objects.iter().map(Object::name).collect();
         let keep = desired.iter().cloned().chain(keep).collect();
-        let recorded = recorded.map(CommonStatus::pruning).unwrap_or_default();
+        let recorded = recorded.map_or_default(CommonStatus::pruning);
         let Pruning {
             record,
             deletions,
@@ -86,7 +86,7 @@ impl Writes {
         recorded: Option<&impl CommonStatus>,
         observed: &Observed,
     ) -> Self {
-        let recorded = recorded.map(CommonStatus::pruning).unwrap_or_default();
+        let recorded = recorded.map_or_default(CommonStatus::pruning);
         Self {
             pruning: prune::prune(recorded, keep, observed).record,
             ..Self::default()

@@ -134,7 +134,7 @@ impl<'a, K: Reconcile> Reconciler<'a, K> {
 
     /// Objects to read for [`Observed`].
     pub fn references(&self) -> Vec<ObjectName> {
-        self.valid.as_ref().map(K::references).unwrap_or_default()
+        self.valid.as_ref().map_or_default(K::references)
     }
 
     /// All objects to read by name for [`Observed`], which has the children, pods and references.

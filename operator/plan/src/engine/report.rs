@@ -170,7 +170,7 @@ pub(super) fn plan<K: Reconcile>(
     } = writes;
     let error = error.map(|error| own_cause(object, Reason::InvalidSpec, error.to_string()));
     let recorded = object.status();
-    let before = recorded.map(CommonStatus::conditions).unwrap_or_default();
+    let before = recorded.map_or_default(CommonStatus::conditions);
     let generation = object.meta().generation;
     let (conditions, cause) = match error.map(Readiness::from).or(readiness) {
         Some(readiness) => {

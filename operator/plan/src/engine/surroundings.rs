@@ -64,7 +64,7 @@ impl Neighbour {
         Self {
             name: ObjectName::new(kind, metadata.name.as_deref().unwrap_or_default()),
             application: application_of(kind, metadata),
-            flows: status.map(|it| it.flows().to_vec()).unwrap_or_default(),
+            flows: status.map_or_default(|it| it.flows().to_vec()),
             reason: ready.and_then(|it| Reason::parse(&it.reason)),
             broken_rules: status.map_or(0, |it| it.broken_rules().len()),
         }

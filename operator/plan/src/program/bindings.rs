@@ -171,9 +171,7 @@ pub(crate) fn of_api(api: &Api) -> Vec<EnvVar> {
 
 /// The variables that clients of such a data service read, for example `REDIS_URL`.
 pub(crate) fn usual_variables(target: UseTarget<'_>) -> Vec<EnvVar> {
-    DataService::of(target)
-        .map(|(kind, tier)| kind.variables(tier))
-        .unwrap_or_default()
+    DataService::of(target).map_or_default(|(kind, tier)| kind.variables(tier))
 }
 
 /// Variables with which Orlop's own runtimes connect to a RabbitMQ.

@@ -54,7 +54,7 @@ impl Credentials {
 
     /// Returns an empty string for a key that is not among the wanted credentials.
     pub(crate) fn get(&self, key: &str) -> &str {
-        self.0.get(key).map(String::as_str).unwrap_or_default()
+        self.0.get(key).map_or_default(String::as_str)
     }
 
     /// Changes with any credential. It reveals none, because they are long and random.
@@ -126,7 +126,7 @@ fn reads(set: &StatefulSet, secret: &str) -> bool {
 /// The Secret `<tier>-binding`, as the Service Binding for Kubernetes specification 1.1 defines it:
 /// the Secret's type contains the `type` entry.
 pub(crate) fn binding(tier: &Tier, entries: BTreeMap<&'static str, String>) -> Secret {
-    let kind = entries.get("type").map(String::as_str).unwrap_or_default();
+    let kind = entries.get("type").map_or_default(String::as_str);
     Secret {
         metadata: tier.metadata(tier.binding_secret()),
         type_: Some(format!("servicebinding.io/{kind}")),

@@ -202,9 +202,7 @@ impl SimulatedPool {
         let before = self.observed.snapshots.rabbitmq.take();
         let before = before.and_then(|snapshot| snapshot.answer);
         let mut reading = broker::BrokerReading {
-            history: before
-                .map(|answer| answer.value.history)
-                .unwrap_or_default(),
+            history: before.map_or_default(|answer| answer.value.history),
             ..broker::BrokerReading::default()
         };
         reading.queues.insert("jobs".to_owned(), queue);

@@ -73,7 +73,7 @@ impl Policy {
         Self {
             has_auth: auth.is_some(),
             users: auth.and_then(|auth| auth.users_in(&model)),
-            user_claims: auth.map(|auth| auth.claims.clone()).unwrap_or_default(),
+            user_claims: auth.map_or_default(|auth| auth.claims.clone()),
             model,
             record,
         }

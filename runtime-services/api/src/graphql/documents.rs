@@ -108,7 +108,7 @@ impl Documents {
 }
 
 fn hash(text: &str) -> String {
-    format!("{:x}", Sha256::digest(text))
+    hex::encode(Sha256::digest(text))
 }
 
 fn parse(schema: &Valid<Schema>, text: &str) -> Result<Document, Errors> {

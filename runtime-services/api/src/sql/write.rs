@@ -159,9 +159,7 @@ pub(crate) fn lock_referring(
 ) -> Sql {
     let mut builder = Builder::new(model);
     let (table, ids) = (&model.entity(entity).table, builder.ids(ids));
-    let limit = limit
-        .map(|limit| format!(" limit {limit}"))
-        .unwrap_or_default();
+    let limit = limit.map_or_default(|limit| format!(" limit {limit}"));
     builder.finish(format!(
         "select \"id\" from \"{table}\" where \"{column}\" = any({ids}) order by \"id\"{limit} for update"
     ))

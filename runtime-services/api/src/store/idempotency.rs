@@ -50,7 +50,7 @@ impl IdempotentRequest {
             .caller
             .identity()
             .map(|it| Sha256::digest(&it.subject));
-        let user = user.map_or_else(String::new, |hash| format!(" {hash:x}"));
+        let user = user.map_or_else(String::new, |hash| format!(" {}", hex::encode(hash)));
         let hidden = access.hidden_fields();
         Self {
             route: format!("POST {collection}{user}"),

@@ -5,7 +5,7 @@
 //! is not ready while it cannot answer, and it migrates again when the tables have come to rest. If
 //! the data does not allow its types, it ends as a new process would, so that the status names the cause.
 
-use std::{convert::Infallible, error::Error, sync::Arc, time::Duration};
+use std::{error::Error, sync::Arc, time::Duration};
 
 use deadpool_postgres::ClientWrapper;
 use orlop_contract::{api::ApiConfig, types::Model};
@@ -105,7 +105,7 @@ impl Tables {
         mut watch: Watch,
         can_answer: impl Fn(bool),
         needs_repair: &Notify,
-    ) -> Infallible {
+    ) -> ! {
         let (mut previous, mut repaired, mut is_failing) = (None, None, false);
         loop {
             sleep(INTERVAL).await;

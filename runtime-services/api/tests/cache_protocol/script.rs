@@ -8,7 +8,7 @@ use orlop_api::cache::{
     protocol::Epoch,
     script::{Operation, Reply, Script, Token},
 };
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 
 use crate::{
     entry::{self, Entry, Found},

@@ -1,6 +1,6 @@
 //! Headers for a CDN, and the cache of the edge.
 
-use std::{convert::Infallible, time::Duration};
+use std::time::Duration;
 
 use axum::{body::Body, response::Response};
 use futures::{StreamExt as _, future::join_all, stream};
@@ -35,9 +35,9 @@ fn service(request: &Received, number: usize) -> Response {
         match &*name {
             "status" => response = response.status(&*value),
             "size" => body = Body::from("a".repeat(value.parse().unwrap())),
-            "chunked" => body = Body::from_stream(stream::iter([Ok::<_, Infallible>("a")])),
+            "chunked" => body = Body::from_stream(stream::iter([Ok::<_, !>("a")])),
             "endless" => {
-                let first = stream::iter([Ok::<_, Infallible>("data: first\n\n")]);
+                let first = stream::iter([Ok::<_, !>("data: first\n\n")]);
                 body = Body::from_stream(first.chain(stream::pending()));
             }
             header => response = response.header(header, &*value),

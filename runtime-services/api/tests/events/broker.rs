@@ -95,7 +95,7 @@ impl Queue {
                 _ => None,
             };
             let text = |value: &Option<lapin::types::ShortString>| {
-                value.as_ref().map(ToString::to_string).unwrap_or_default()
+                value.as_ref().map_or_default(ToString::to_string)
             };
             jobs.push(Job {
                 message_id: text(properties.message_id()),

@@ -25,7 +25,7 @@ use std::{
     time::Duration,
 };
 
-use rand::Rng as _;
+use rand::RngExt as _;
 use serde_json::json;
 use tokio::{task::JoinSet, time::sleep};
 use tokio_postgres::NoTls;

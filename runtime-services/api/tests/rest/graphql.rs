@@ -223,7 +223,8 @@ async fn a_request_beyond_a_limit_is_refused_before_it_reaches_the_database() {
 #[ignore = "needs postgresql"]
 async fn a_document_can_be_named_by_its_hash() {
     const QUERY: &str = "{ products { count } }";
-    let extensions = json!({"persistedQuery": {"version": 1, "sha256Hash": format!("{:x}", Sha256::digest(QUERY))}});
+    let extensions =
+        json!({"persistedQuery": {"version": 1, "sha256Hash": hex::encode(Sha256::digest(QUERY))}});
     let encoded =
         form_urlencoded::byte_serialize(extensions.to_string().as_bytes()).collect::<String>();
     let by_hash = format!("/graphql?extensions={encoded}");

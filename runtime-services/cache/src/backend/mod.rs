@@ -147,7 +147,7 @@ impl Backend {
     pub(crate) fn new(settings: Settings, metrics: Metrics, registry: Registry) -> Self {
         let near = settings.near_cache.as_ref();
         Self {
-            near: near.map(NearCache::new).unwrap_or_default(),
+            near: near.map_or_default(NearCache::new),
             max_age: near.map_or(Duration::MAX, |near| near.max_age_millis.into()),
             topology: Topology::new(!settings.sentinels.is_empty()),
             settings,

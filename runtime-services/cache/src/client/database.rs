@@ -93,7 +93,7 @@ impl Selects {
     /// Takes the reply to `EXEC`. Returns the reply for the client, and the last database that the
     /// server has accepted.
     pub(super) fn finish(&self, reply: &Bytes) -> (Bytes, Option<u32>) {
-        let items = Value::parse(reply).map(|it| it.items).unwrap_or_default();
+        let items = Value::parse(reply).map_or_default(|it| it.items);
         // A transaction that was not executed has no items.
         let Some(own) = items.get(usize::from(self.has_leading)..items.len().wrapping_sub(1))
         else {

@@ -162,8 +162,7 @@ impl Merge {
                 replies
                     .iter()
                     .min_by_key(rank)
-                    .map(|it| (*it).clone())
-                    .unwrap_or_default()
+                    .map_or_default(|it| (*it).clone())
             }
             Rule::Combine(..) | Rule::Scan { .. } => self.of_all(replies),
         }

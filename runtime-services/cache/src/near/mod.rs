@@ -122,7 +122,7 @@ impl NearCache {
     pub(crate) fn new(config: &cache::NearCache) -> Self {
         let classes = config.classes.iter().map(|class| {
             let ttl = class.ttl_millis.into();
-            let stale = class.stale_millis.map(Duration::from).unwrap_or_default();
+            let stale = class.stale_millis.map_or_default(Duration::from);
             (class.prefix.clone(), Class { ttl, stale })
         });
         let mut classes: Vec<_> = classes.collect();

@@ -110,8 +110,8 @@ impl Value {
 
     /// Value of a key in a map.
     pub(crate) fn get(&self, key: &str) -> Option<&Self> {
-        let mut pairs = self.items.chunks_exact(2);
-        pairs.find(|pair| pair[0].text == key).map(|pair| &pair[1])
+        let mut pairs = self.items.as_chunks().0.iter();
+        pairs.find_map(|[name, value]| (name.text == key).then_some(value))
     }
 
     pub(crate) fn number<T: std::str::FromStr>(&self) -> Option<T> {

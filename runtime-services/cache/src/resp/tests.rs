@@ -1,6 +1,6 @@
 //! Random tests. `ORLOP_TEST_SEEDS` sets their number, and a failure prints its seed.
 
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 
 use super::*;
 

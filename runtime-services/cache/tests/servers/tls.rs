@@ -36,8 +36,8 @@ fn large_values_pass_both_ends_of_tls_and_an_unknown_certificate_is_refused() {
     let replies = outer
         .connect()
         .ask(&format!("GET large;SET copy {large};BLPOP none 0.01"));
-    assert!(replies == format!("{large};+OK;*-1"));
-    assert!(connection.get("copy").unwrap() == Some(large));
+    assert_eq!(replies, format!("{large};+OK;*-1"));
+    assert_eq!(connection.get("copy").unwrap(), Some(large));
 
     let suspicious = Proxy::listen(unused, trusting(&issue().cert.pem()));
     until("the cause is logged", || {

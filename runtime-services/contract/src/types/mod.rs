@@ -387,7 +387,7 @@ impl Publish {
     #[must_use]
     pub fn destination(&self) -> &str {
         let name = self.queue.as_ref().or(self.topic.as_ref());
-        name.map(String::as_str).unwrap_or_default()
+        name.map_or_default(String::as_str)
     }
 }
 

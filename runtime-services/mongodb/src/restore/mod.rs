@@ -160,7 +160,7 @@ async fn load(source: &Source<'_>, shard: &ReplicaSet) -> Result<()> {
     let loaded = Program::start(&mut command, zstd.pipe()?, Stdio::null())?;
     // The pipe must close when its reader ends.
     drop(command);
-    let total = Some(source.backup.bytes).filter(|_| source.backup.dumps.len() == 1);
+    let total = (source.backup.dumps.len() == 1).then_some(source.backup.bytes);
     // The measurement may be dropped in the middle of a command, so it has its own connection.
     let size = async || {
         let bytes = Node::open(&shard.primary.host).await?.data_bytes().await?;

@@ -74,10 +74,7 @@ impl Transactions {
 fn key(entry: &RawDocument) -> Result<Key> {
     let session = entry.get("lsid")?.and_then(RawBsonRef::as_document);
     let number = entry.get("txnNumber")?.and_then(RawBsonRef::as_i64);
-    Ok((
-        session.map(|it| it.as_bytes().to_vec()).unwrap_or_default(),
-        number,
-    ))
+    Ok((session.map_or_default(|it| it.as_bytes().to_vec()), number))
 }
 
 #[cfg(test)]

@@ -55,7 +55,7 @@ impl Archiver {
 
     /// Continues `last`. If a member has overwritten what follows it, the log in the store gets a gap.
     pub(super) async fn write(&mut self, last: Option<Slice>, store: &Store) -> Result<Slice> {
-        let mut slice = self.cut(last.map(|it| it.to).unwrap_or_default()).await?;
+        let mut slice = self.cut(last.map_or_default(|it| it.to)).await?;
         match last {
             Some(last) if self.has_log_since(last.to).await? => slice.from = last.to,
             Some(_) => tracing::warn!("the log was overwritten before it was archived"),

@@ -4,7 +4,7 @@ mod archive;
 mod dump;
 mod search;
 
-use std::{convert::Infallible, future::pending, time::Duration};
+use std::{future::pending, time::Duration};
 
 use anyhow::{Context as _, Result, ensure};
 use jiff::{SignedDuration, Timestamp};
@@ -289,9 +289,9 @@ async fn make(server: &Server, due: Due<'_>) -> Result<()> {
     Ok(())
 }
 
-async fn keep_archiving(server: &Server) -> Infallible {
+async fn keep_archiving(server: &Server) -> ! {
     let Some(protected) = &server.config.protects else {
-        return pending().await;
+        pending().await
     };
     let mut worked_at = Instant::now();
     loop {
@@ -301,7 +301,7 @@ async fn keep_archiving(server: &Server) -> Infallible {
                 worked_at = Instant::now();
                 None
             }
-            Err(error) => Some(format!("{error:#}")).filter(|_| worked_at.elapsed() > LATE_AFTER),
+            Err(error) => (worked_at.elapsed() > LATE_AFTER).then(|| format!("{error:#}")),
         };
         let catalog = server.engine.catalog.lock().await;
         server.status.send_modify(|status| {

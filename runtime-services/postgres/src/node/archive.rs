@@ -4,7 +4,7 @@
 //! empty transaction every minute and closes the file of the log. Then every time up to that commit
 //! can be reached, also in an idle database, and the store alone shows how far it reaches.
 
-use std::{convert::Infallible, future::pending, process::Output, time::Duration};
+use std::{future::pending, process::Output, time::Duration};
 
 use anyhow::Result;
 use jiff::Timestamp;
@@ -92,9 +92,9 @@ pub(super) async fn push(node: &Node, name: &str) -> Result<Output> {
     programs::run(pgbackrest::command("archive-push").arg(file)).await
 }
 
-pub(super) async fn run(node: &Node) -> Infallible {
+pub(super) async fn run(node: &Node) -> ! {
     if node.config.backup_host.is_none() {
-        return pending().await;
+        pending::<()>().await;
     }
     tokio::select! {
         never = beat(node) => never,
@@ -102,7 +102,7 @@ pub(super) async fn run(node: &Node) -> Infallible {
     }
 }
 
-async fn beat(node: &Node) -> Infallible {
+async fn beat(node: &Node) -> ! {
     loop {
         sleep(HEARTBEAT_INTERVAL).await;
         if node.role() != Role::Primary {
@@ -127,7 +127,7 @@ pub(super) async fn heartbeat(closes_file: bool) -> Result<Timestamp> {
     Ok(time)
 }
 
-async fn complete_after_promotions(node: &Node) -> Infallible {
+async fn complete_after_promotions(node: &Node) -> ! {
     let (mut completed, mut not_before) = (None, Instant::now());
     loop {
         sleep(TICK).await;

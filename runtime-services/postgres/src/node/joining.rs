@@ -10,7 +10,7 @@
 //! - When a primary answers, the node deletes its data if the primary has all of it, and otherwise
 //!   moves it aside. Patroni then copies the data of the primary.
 
-use std::{convert::Infallible, future::pending, time::Duration};
+use std::{future::pending, time::Duration};
 
 use anyhow::Result;
 use orlop_agent::files;
@@ -60,7 +60,7 @@ pub(super) async fn join(node: &Node, cluster: &Patroni) -> Result<bool> {
 
 /// Joins a record that was created again while the node runs, as soon as it names the node in its present role.
 /// Otherwise each node would copy all data at its next start, perhaps months after the ConfigMaps were deleted.
-pub(super) async fn follow_record(node: &Node) -> Result<Infallible> {
+pub(super) async fn follow_record(node: &Node) -> Result<!> {
     let Some(cluster) = &node.config.patroni else {
         return pending().await;
     };

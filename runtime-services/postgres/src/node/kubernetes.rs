@@ -98,7 +98,7 @@ impl<'a> Api<'a> {
     async fn send(&self, method: Method, path: &str, body: Option<Value>) -> Result<Value> {
         // The kubelet replaces the token every hour.
         let token = files::secret(ACCOUNT_DIR, "token")?;
-        let body = body.map(|body| body.to_string()).unwrap_or_default();
+        let body = body.map_or_default(|body| body.to_string());
         let request = Request::builder()
             .method(method)
             .uri(format!("{}/{path}", self.base))

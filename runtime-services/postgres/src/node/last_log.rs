@@ -6,7 +6,6 @@
 //! is also valid for `localhost`, from where the agent forwards the connections.
 
 use std::{
-    convert::Infallible,
     net::{IpAddr, Ipv4Addr},
     sync::atomic::Ordering,
     time::Duration,
@@ -34,7 +33,7 @@ const STEP_MAX: Duration = Duration::from_secs(8);
 const CLOSE_MAX: Duration = Duration::from_secs(2);
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
-pub(super) async fn remember_server(node: &Node) -> Infallible {
+pub(super) async fn remember_server(node: &Node) -> ! {
     loop {
         if let Some(host) = node
             .config

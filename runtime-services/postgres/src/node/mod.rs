@@ -12,7 +12,6 @@ mod settings;
 mod setup;
 
 use std::{
-    convert::Infallible,
     future::pending,
     net::IpAddr,
     sync::{Arc, atomic::AtomicBool},
@@ -132,7 +131,7 @@ pub(crate) async fn run(config: NodeConfig, stop: CancellationToken) -> Result<(
     }
 }
 
-async fn keep_running(server: Option<Result<Command>>) -> Result<Infallible> {
+async fn keep_running(server: Option<Result<Command>>) -> Result<!> {
     match server {
         Some(command) => programs::keep_running(command?).await,
         None => pending().await,
@@ -200,7 +199,7 @@ async fn shut_down(node: &Node, server: &mut Child, signal: Signal) -> Result<()
 
 /// Ends a server that has written its data, and only waits for a store that does not answer. It
 /// archives the rest of its log at its next start.
-async fn abandon_archive(volume: &Volume) -> Result<Infallible> {
+async fn abandon_archive(volume: &Volume) -> Result<!> {
     loop {
         sleep(LAST_ARCHIVE_MAX).await;
         let control = Control::read(&volume.data()).await?;

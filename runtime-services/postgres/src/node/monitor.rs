@@ -1,6 +1,6 @@
 //! Reads the state of the node, and decides whether its pod is ready.
 
-use std::{collections::BTreeMap, convert::Infallible, sync::LazyLock, time::Duration};
+use std::{collections::BTreeMap, sync::LazyLock, time::Duration};
 
 use anyhow::{Result, ensure};
 use orlop_contract::postgres::{NodeStatus, Role, USER};
@@ -76,7 +76,7 @@ struct Monitor {
     repair: Repair,
 }
 
-pub(super) async fn run(node: &Node) -> Result<Infallible> {
+pub(super) async fn run(node: &Node) -> Result<!> {
     let mut monitor = Monitor::default();
     loop {
         let reading = match timeout(QUERY_TIMEOUT, monitor.read(node)).await {

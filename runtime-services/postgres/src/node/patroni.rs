@@ -2,7 +2,6 @@
 //! settings that all nodes share.
 
 use std::{
-    convert::Infallible,
     env,
     fs::{self, Permissions},
     future::pending,
@@ -145,7 +144,7 @@ async fn ask(path: &str, body: Option<Value>) -> Result<Bytes> {
     let password = files::secret(KEYS_DIR, AGENT_PASSWORD)?;
     let credentials = BASE64_STANDARD.encode(format!("{API_USER}:{password}"));
     let method = body.as_ref().map_or(Method::GET, |_| Method::POST);
-    let body = body.map(|body| body.to_string()).unwrap_or_default();
+    let body = body.map_or_default(|body| body.to_string());
     let request = Request::builder()
         .method(method)
         .uri(format!("http://127.0.0.1:{PATRONI_PORT}{path}"))
@@ -158,7 +157,7 @@ async fn ask(path: &str, body: Option<Value>) -> Result<Bytes> {
 ///
 /// # Errors
 /// Patroni hangs. PostgreSQL must not run without it.
-pub(super) async fn supervise(node: &Node) -> Result<Infallible> {
+pub(super) async fn supervise(node: &Node) -> Result<!> {
     let Some(cluster) = &node.config.patroni else {
         return pending().await;
     };
@@ -171,7 +170,7 @@ pub(super) async fn supervise(node: &Node) -> Result<Infallible> {
 
 /// Each node sets its own label. A primary in a lost zone cannot remove it, so the Service would send
 /// half of the connections there until Kubernetes gives the node up.
-async fn take_over_service(node: &Node, cluster: &Patroni) -> Result<Infallible> {
+async fn take_over_service(node: &Node, cluster: &Patroni) -> Result<!> {
     let (api, mut done) = (Api::new(cluster)?, None);
     loop {
         sleep(SUPERVISION_INTERVAL).await;
@@ -192,7 +191,7 @@ async fn take_over_service(node: &Node, cluster: &Patroni) -> Result<Infallible>
 /// A standby cannot run with lower limits than its primary, for example of `max_connections`. So a
 /// restart of the standbys and a switchover do not lower them. The primary must restart first, and
 /// then each standby.
-async fn apply_lower_limits(node: &Node) -> Infallible {
+async fn apply_lower_limits(node: &Node) -> ! {
     let mut since = None;
     loop {
         sleep(LIVENESS_INTERVAL).await;
@@ -232,7 +231,7 @@ fn has_higher_limit(status: &[u8]) -> bool {
     })
 }
 
-async fn check_liveness(node: &Node) -> Result<Infallible> {
+async fn check_liveness(node: &Node) -> Result<!> {
     let mut alive_at = Instant::now();
     loop {
         sleep(LIVENESS_INTERVAL).await;

@@ -162,7 +162,7 @@ fn replay_position() -> Result<Position> {
     let names = files::list(processes)?;
     let mut titles = names.iter().filter_map(title);
     let file = titles.find_map(|title| file_in_title(&title));
-    Ok(file.map(Segment::start).unwrap_or_default())
+    Ok(file.map_or_default(Segment::start))
 }
 
 fn file_in_title(title: &str) -> Option<Segment> {

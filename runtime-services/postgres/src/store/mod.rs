@@ -5,7 +5,7 @@ mod catalog;
 mod repository;
 mod search;
 
-use std::{convert::Infallible, net::IpAddr, sync::OnceLock, time::Duration};
+use std::{net::IpAddr, sync::OnceLock, time::Duration};
 
 use anyhow::{Context as _, Result};
 use jiff::{SignedDuration, Timestamp};
@@ -77,7 +77,7 @@ async fn own_address() -> Result<IpAddr> {
     Ok(address.context("its name has none")?.ip())
 }
 
-async fn serve_files(server: &Server<Store>) -> Result<Infallible> {
+async fn serve_files(server: &Server<Store>) -> Result<!> {
     server.status.subscribe().wait_for(may_serve).await?;
     programs::keep_running(pgbackrest::server()).await
 }

@@ -2,7 +2,6 @@
 
 use std::{
     collections::BTreeSet,
-    convert::Infallible,
     sync::{Arc, Mutex},
     time::Duration,
 };
@@ -157,7 +156,7 @@ async fn a_successful_answer_whose_body_does_not_end_finishes_the_job() {
     let queues = Queues::declare("endless-body", &[]).await;
     queues.publish(1).await;
     let handler = Handler::start(async |_| {
-        let beginning = stream::iter([Ok::<_, Infallible>("o")]);
+        let beginning = stream::iter([Ok::<_, !>("o")]);
         Body::from_stream(beginning.chain(stream::pending()))
     })
     .await;

@@ -145,8 +145,7 @@ fn folder_of(files: &[PathBuf]) -> PathBuf {
     files
         .first()
         .and_then(|file| file.parent())
-        .map(Path::to_owned)
-        .unwrap_or_default()
+        .map_or_default(Path::to_owned)
 }
 
 fn open(file: &Path, folder: &Path) -> Result<(Place, String), Failure> {

@@ -35,7 +35,7 @@ impl Counts {
             undeclared_queues: status.undeclared_queues.clone(),
             counted_at: status.counted_at.clone(),
         };
-        status.map(recorded).unwrap_or_default()
+        status.map_or_default(recorded)
     }
 
     /// The counts for the status, and the time at which newer numbers replace them.

@@ -149,7 +149,7 @@ impl Pass<'_> {
     /// The readiness of a broker that works. `declared` counts its queues or topics.
     pub(super) fn available(self, declared: &str, counts: &Counts) -> Readiness {
         let warning = counts::warning(&counts.dead_letters, &counts.undeclared_queues);
-        let warning = warning.map(|it| format!("; {it}")).unwrap_or_default();
+        let warning = warning.map_or_default(|it| format!("; {it}"));
         Readiness::available(match &self.broker.hosting {
             Hosting::Own(nodes) => format!(
                 "{0} of {0} nodes are ready, {declared}{warning}{1}{2}",

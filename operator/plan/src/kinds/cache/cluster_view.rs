@@ -307,9 +307,7 @@ impl<'a> LiveNode<'a> {
     /// Its slots by its own view.
     pub(super) fn slots(&self) -> Slots {
         let myself = self.view.myself();
-        myself
-            .map(|member| member.slots.clone())
-            .unwrap_or_default()
+        myself.map_or_default(|member| member.slots.clone())
     }
 
     /// The members with slots in its view.

@@ -47,7 +47,5 @@ pub(crate) fn warning(conflicts: &[Conflict]) -> Option<String> {
 
 /// The warning as the end of the message of a ready cache.
 pub(super) fn remark(conflicts: &[Conflict]) -> String {
-    warning(conflicts)
-        .map(|it| format!("; {it}"))
-        .unwrap_or_default()
+    warning(conflicts).map_or_default(|it| format!("; {it}"))
 }

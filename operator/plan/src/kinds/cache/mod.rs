@@ -235,7 +235,7 @@ fn plan(
     let readiness = view.readiness(recorded);
     let reason = present_reason(readiness.as_ref(), recorded);
     Report {
-        actions: step.map(|step| step.actions.clone()).unwrap_or_default(),
+        actions: step.map_or_default(|step| step.actions.clone()),
         wake_at: reason
             .filter(|reason| *reason != Reason::Available)
             .map(|_| soon(now)),

@@ -217,7 +217,7 @@ impl<'a> Member<'a> {
     /// Its share of the status, if the Environment has this number of namespaces.
     fn usage(&self, namespaces: usize) -> Usage {
         let status = self.live.and_then(|it| it.status.as_ref());
-        let mut usage = status.map(|it| it.usage.clone()).unwrap_or_default();
+        let mut usage = status.map_or_default(|it| it.usage.clone());
         usage::shorten(&mut usage.applications, APPLICATIONS_MAX / namespaces);
         usage.quotas.truncate(QUOTAS_MAX / namespaces);
         usage

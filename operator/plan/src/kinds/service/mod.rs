@@ -126,7 +126,7 @@ impl Reconcile for AppService {
     ) -> Report<AppServiceStatus> {
         let service = &service.configured(observed);
         let known = release::without_messages(&service.record);
-        let pruning = recorded.map(AppServiceStatus::pruning).unwrap_or_default();
+        let pruning = recorded.map_or_default(AppServiceStatus::pruning);
         let mut observation = observation::observe(service, observed, pruning);
         let kept = recorded.and_then(|status| status.kept_for_assets.as_ref());
         assets::hide_kept(service, kept, &mut observation);

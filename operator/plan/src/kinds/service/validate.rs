@@ -201,8 +201,7 @@ pub(super) fn validate(
         record: object
             .status
             .as_ref()
-            .map(|status| status.record.clone())
-            .unwrap_or_default(),
+            .map_or_default(|status| status.record.clone()),
         command: command.cloned(),
         ready_path: ready_path(&spec),
         sources: Sources::of(&template.program, extensions),

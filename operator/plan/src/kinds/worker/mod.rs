@@ -154,7 +154,7 @@ impl Reconcile for WorkerPool {
         let polled = Polled::of(pool, observed, now);
         let size = source::size(pool, observed, polled, now);
         let decision = decide(pool, (&size, polled), scaling, observed, now);
-        let pruning = recorded.map(WorkerPoolStatus::pruning).unwrap_or_default();
+        let pruning = recorded.map_or_default(WorkerPoolStatus::pruning);
         let policy = declared.policy(pool, observed);
         let release = declared.revision.as_ref().map(|revision| {
             let desired = DesiredRelease {

@@ -113,9 +113,7 @@ impl<'a> Polled<'a> {
         Self {
             failure: snapshot.failure.as_ref(),
             has_recent_answer: snapshot.recent(now).is_some(),
-            ..answer
-                .map(|answer| of_reading(&answer.value))
-                .unwrap_or_default()
+            ..answer.map_or_default(|answer| of_reading(&answer.value))
         }
     }
 }

@@ -150,8 +150,7 @@ pub(super) fn validate(object: &WorkerPool, settings: &Settings) -> Result<Valid
         record: object
             .status
             .as_ref()
-            .map(|status| status.record.clone())
-            .unwrap_or_default(),
+            .map_or_default(|status| status.record.clone()),
         is_idle: scaling.is_some_and(|scaling| scaling.desired == 0),
         recorded_max: effective.and_then(|it| it.max.try_into().ok()),
         command: command.cloned(),

@@ -77,7 +77,7 @@ impl StateMachine<'_> {
         let message = format!(
             "phase {} took longer than `deadline`{}",
             release.phase.as_str(),
-            cause.map(|cause| format!(": {cause}")).unwrap_or_default()
+            cause.map_or_default(|cause| format!(": {cause}"))
         );
         self.hold_back(release, HoldReason::DeadlineExceeded, message)
     }

@@ -63,7 +63,7 @@ pub(super) fn served_revisions_answer(
 ) -> RuleResult {
     let ObjectName { kind, name } = &write.pass.name;
     let recorded = write.pass.main.body.object().and_then(Object::status);
-    let recorded = recorded.map(CommonStatus::conditions).unwrap_or_default();
+    let recorded = recorded.map_or_default(CommonStatus::conditions);
     // A pass over a spec that is not valid keeps conditions.
     let new = status.conditions().iter();
     let new = new.filter(|it| *kind == Kind::AppService && !recorded.contains(it));

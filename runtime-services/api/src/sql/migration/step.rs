@@ -217,7 +217,6 @@ fn column_sql(name: &str, column: &TableColumn) -> String {
     let default = column
         .default
         .as_ref()
-        .map(|literal| format!(" default {literal}"))
-        .unwrap_or_default();
+        .map_or_default(|literal| format!(" default {literal}"));
     format!("\"{name}\" {}{null}{default}", column.kind.as_str())
 }

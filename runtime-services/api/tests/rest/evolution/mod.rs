@@ -5,7 +5,7 @@
 
 mod model;
 
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 use serde_json::{Map, Value, json};
 
 use self::model::{COLUMNS, Database, Field, Revision, Row, STATES, changed, text};
@@ -261,7 +261,7 @@ impl Life {
     async fn compare(&mut self) {
         for (revision, server) in &self.running {
             let columns: Vec<_> = revision.fields.keys().copied().collect();
-            let sort: Vec<_> = columns.choose_multiple(&mut self.random, 2).collect();
+            let sort: Vec<_> = columns.sample(&mut self.random, 2).collect();
             let sort: Vec<_> = sort
                 .into_iter()
                 .map(|column| (*column, self.random.random::<bool>()))

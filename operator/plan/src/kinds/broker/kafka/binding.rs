@@ -24,7 +24,7 @@ pub(super) fn complete(mut entries: Entries) -> Result<Entries, String> {
             .entry(key)
             .and_modify(|it| *it = it.trim().to_uppercase());
     }
-    let entry = |key| entries.get(key).map(String::as_str).unwrap_or_default();
+    let entry = |key| entries.get(key).map_or_default(String::as_str);
     let one_of = |key, allowed: &[&str]| {
         let problem = || format!("has no '{key}' that is one of {}", allowed.join(", "));
         allowed
@@ -72,7 +72,7 @@ fn address(text: &str) -> Option<(&str, u16)> {
     let (host, port) = text.rsplit_once(':')?;
     let is_allowed = |c: u8| c.is_ascii_alphanumeric() || b"-._:[]".contains(&c);
     let is_host = !host.is_empty() && host.bytes().all(is_allowed);
-    Some((host, port.parse().ok()?)).filter(|_| is_host)
+    is_host.then_some((host, port.parse().ok()?))
 }
 
 /// The login of Java's client.

@@ -246,8 +246,10 @@ fn without_nodes(pass: Pass<'_>, secret: &str, queues: &[DeclaredQueue]) -> Host
             ..BrokerTierStatus::default()
         },
         failure: entries.err(),
-        change: Some(pass.cause(Reason::Starting, "the broker has not answered yet"))
-            .filter(|_| pass.recorded.is_none()),
+        change: pass
+            .recorded
+            .is_none()
+            .then(|| pass.cause(Reason::Starting, "the broker has not answered yet")),
     }
 }
 

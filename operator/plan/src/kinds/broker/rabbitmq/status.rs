@@ -64,8 +64,7 @@ pub(super) fn of_answer(
         reading
             .cluster
             .as_ref()
-            .map(remarks_on_placement)
-            .unwrap_or_default(),
+            .map_or_default(remarks_on_placement),
         remark(undeclared, &difference.undeclared),
         remark(
             "still with the delays or the `keep` of an earlier or another manifest",

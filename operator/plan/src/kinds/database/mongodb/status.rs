@@ -117,8 +117,7 @@ pub(super) fn readiness(
         + &pass.base.volumes.remarks(pass.observed);
     let shards = mongodb
         .shards
-        .map(|it| format!(", shards: {it}"))
-        .unwrap_or_default();
+        .map_or_default(|it| format!(", shards: {it}"));
     Some(Readiness::available(format!(
         "{0} of {0} nodes are ready{shards}{remarks}",
         wanted(pass)

@@ -34,7 +34,7 @@ pub(crate) fn plan(
     };
     let (objects, readiness) = match entries(secret_name, observed) {
         Ok(entries) => {
-            let entry = |key| entries.get(key).map(String::as_str).unwrap_or_default();
+            let entry = |key| entries.get(key).map_or_default(String::as_str);
             let endpoint = binding::endpoint(entry("host"), entry("port"), entry("database"));
             status.endpoint = Some(endpoint);
             let read_uri = entries.get(READ_URI).or(entries.get("uri"));

@@ -26,7 +26,7 @@ pub(in crate::kinds::platform) fn served(handover: &Handover<'_>) -> Routes {
     };
     // Without a record, the declared routes apply at once.
     let recorded = Routes::recorded(&handover.platform.application, handover.observed);
-    let mut former = recorded.as_ref().map(Routes::routed).unwrap_or_default();
+    let mut former = recorded.as_ref().map_or_default(Routes::routed);
     former.retain(|it| handover.can_serve(&object(it)));
     let declared = handover.platform.routed();
     let (former, declared) = (entries(&former), entries(&declared));

@@ -74,7 +74,7 @@ impl<'a> Runs<'a> {
             platform,
             job,
             jobs,
-            recorded: recorded.map(|it| &*it.runs).unwrap_or_default(),
+            recorded: recorded.map_or_default(|it| &*it.runs),
             observed,
             volumes: SingleWriter::of(platform, job, observed),
             others_starting,
