@@ -89,7 +89,7 @@ export class Customer {
   /** All objects of a collection of the API that this customer may read. */
   async all<T>(collection: string): Promise<T[]> {
     const all: T[] = [];
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const answer = await this.signedIn('GET', `/api/${collection}?limit=200${after}`);
       expect(answer.status, answer.body).toBe(200);
       const { items, next } = JSON.parse(answer.body);

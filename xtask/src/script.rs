@@ -10,8 +10,25 @@ use anyhow::Result;
 use crate::progress::Progress;
 use crate::{command, conda, workspace};
 
-/// The versions in the examples' Dockerfiles. Those of Debian 12 are too old.
-const TOOLS: [&str; 3] = ["nodejs=24", "python=3.13", "pip"];
+/// Versions of Node and Python. Compiled libraries work only with the version that has installed them.
+#[derive(Clone, Copy)]
+pub(crate) enum Tools {
+    /// Those in the examples' Dockerfiles.
+    Latest,
+    /// Those of the images that take their interpreter from Debian.
+    OfDebian,
+}
+
+impl Tools {
+    /// Installs Node and Python, and returns the folder whose `bin` has them.
+    pub(crate) fn install(self, progress: Progress) -> Result<PathBuf> {
+        let (name, packages) = match self {
+            Self::Latest => ("storefront-tools", ["nodejs=26", "python=3.15", "pip"]),
+            Self::OfDebian => ("fixture-tools", ["nodejs=24", "python=3.13", "pip"]),
+        };
+        conda::install(&workspace::root(), name, &packages, progress, |_| Ok(()))
+    }
+}
 
 /// For the slowest check, which builds the storefront.
 const CHECK_LIMIT: Duration = Duration::from_mins(20);
@@ -25,7 +42,17 @@ pub(crate) fn check(folder: &Path, script: &str, arguments: &[&str]) -> Result<(
 
 /// A script that runs in the folder, and ends at the first failed command.
 pub(crate) fn shell(folder: &Path, script: &str, progress: Progress) -> Result<Command> {
-    let tools = tools(progress)?;
+    shell_with(Tools::Latest, folder, script, progress)
+}
+
+/// Like [`shell`], with other versions of the tools.
+pub(crate) fn shell_with(
+    tools: Tools,
+    folder: &Path,
+    script: &str,
+    progress: Progress,
+) -> Result<Command> {
+    let tools = tools.install(progress)?;
     let path = env::var_os("PATH").unwrap_or_default();
     let path = env::join_paths(iter::once(tools.join("bin")).chain(env::split_paths(&path)))?;
     let mut shell = Command::new("sh");
@@ -35,10 +62,4 @@ pub(crate) fn shell(folder: &Path, script: &str, progress: Progress) -> Result<C
         .env("PATH", path)
         .env("NEXT_TELEMETRY_DISABLED", "1");
     Ok(shell)
-}
-
-/// Installs Node and Python, and returns the folder whose `bin` has them.
-pub(crate) fn tools(progress: Progress) -> Result<PathBuf> {
-    let root = workspace::root();
-    conda::install(&root, "storefront-tools", &TOOLS, progress, |_| Ok(()))
 }

@@ -1,5 +1,5 @@
 # In examples/storefront: docker build --tag storefront-recommendations recommendations
-FROM python:3.13-slim
+FROM python:3.15-slim
 COPY requirements.txt /tmp
 RUN pip install --no-cache-dir --requirement /tmp/requirements.txt
 COPY recommendations /app/recommendations

@@ -27,7 +27,7 @@ export default {
       filename: 'entry.js',
       exposes: { './Reviews': './ui/Reviews.tsx' },
       // Hooks work only with the React of the page.
-      shared: { react: { singleton: true, import: false, requiredVersion: '^18.3.0' } },
+      shared: { react: { singleton: true, import: false, requiredVersion: '^19.3.0' } },
     }),
   ],
 };

@@ -1,10 +1,10 @@
 # In examples/storefront: docker build --file web/Dockerfile --tag storefront-web .
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /source
 COPY . .
 RUN npm ci && npm run build --workspace web
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=build /source/web/.next/standalone /app
 COPY --from=build /source/web/.next/static /app/web/.next/static
 COPY --from=build /source/web/public /app/web/public

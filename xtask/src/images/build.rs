@@ -10,7 +10,8 @@ use super::definition::{Build, File};
 use super::layer::digest;
 use super::libraries::below;
 use crate::progress::Progress;
-use crate::{command, folder, script};
+use crate::script::{self, Tools};
+use crate::{command, folder};
 
 /// For the 2,400 packages of n8n on two busy cores.
 const LIMIT: Duration = Duration::from_mins(40);
@@ -19,6 +20,7 @@ const LIMIT: Duration = Duration::from_mins(40);
 pub(super) fn files(
     name: &str,
     build: &Build,
+    tools: Tools,
     store: &Path,
     progress: Progress,
 ) -> Result<Vec<File>> {
@@ -29,7 +31,7 @@ pub(super) fn files(
         folder::create_empty(&results)?;
         let unfinished = results.join("unfinished");
         folder::create_empty(&unfinished)?;
-        let mut shell = script::shell(&build.from, &build.command, progress)?;
+        let mut shell = script::shell_with(tools, &build.from, &build.command, progress)?;
         progress.step(&format!("build {name}"), || {
             command::run(shell.env("OUTPUT", &unfinished), LIMIT)
         })?;

@@ -9,6 +9,8 @@ use glob::Pattern;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
+use crate::script::Tools;
+
 /// The complete definition of one image, from all three files.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Definition {
@@ -38,6 +40,19 @@ pub(super) struct Definition {
     pub(super) stop_signal: String,
     pub(super) ports: Vec<u16>,
     pub(super) aliases: Vec<String>,
+}
+
+impl Definition {
+    /// The versions of Node and Python that the image runs, with which its program must be built.
+    pub(super) fn tools(&self) -> Tools {
+        let is_interpreter =
+            |package: &String| package.starts_with("nodejs=") || package.starts_with("python3=");
+        if self.packages.iter().any(is_interpreter) {
+            Tools::OfDebian
+        } else {
+            Tools::Latest
+        }
+    }
 }
 
 /// A file of the repository and its path in the image.

@@ -122,7 +122,7 @@ pub(crate) fn build_into(
                 .extend(libraries::files(listed, store, progress)?);
         }
         if let Some(build) = &definition.build {
-            let files = build::files(&definition.name, build, store, progress)?;
+            let files = build::files(&definition.name, build, definition.tools(), store, progress)?;
             definition.files.extend(files);
         }
     }

@@ -131,7 +131,7 @@ const APPS: Soak = Soak {
     ],
     prepare: |_, progress| {
         packages::ensure(&[("patch", "/usr/bin/patch")], progress)?;
-        let node = script::tools(progress)?.join("bin/node");
+        let node = script::Tools::Latest.install(progress)?.join("bin/node");
         Ok(vec![("ORLOP_NODE".to_owned(), node.display().to_string())])
     },
     // They run one by one. Their pods request no processor time, and n8n gives up a start that takes too long.
