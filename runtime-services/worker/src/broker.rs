@@ -74,14 +74,14 @@ impl SessionError {
         }
     }
 
-    /// Whether the client has closed the connection because of a message: its headers exceed a
-    /// frame, or one of its properties is not UTF-8.
-    pub(crate) fn is_unreadable_message(&self) -> bool {
+    /// Whether the client has closed the connection because of a message: one of its properties
+    /// is not UTF-8, or the headers of its copy for a retry exceed a frame.
+    pub(crate) fn is_caused_by_message(&self) -> bool {
         let Self::Lost(error) = self else {
             return false;
         };
         match error.kind() {
-            ErrorKind::ParsingError(_) => true,
+            ErrorKind::ParsingError(_) | ErrorKind::SerialisationError(_) => true,
             ErrorKind::ProtocolError(error) => {
                 *error.kind() == AMQPErrorKind::Hard(AMQPHardError::FRAMEERROR)
             }

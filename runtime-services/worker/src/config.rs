@@ -20,11 +20,6 @@ use crate::retry::{DEFAULT_MAX_BACKOFF, RetryQueue, RetrySchedule};
 /// decides how soon a worker leaves a lost node. RabbitMQ advises against less.
 const HEARTBEAT_SECS: u16 = 5;
 
-/// Largest AMQP frame in bytes, half of RabbitMQ's default. lapin allocates 64 frames per
-/// connection, which would be most of a worker's memory with larger frames. Headers must fit into
-/// one frame; bodies are split.
-const FRAME_MAX: u32 = 64 * 1024;
-
 const HTTP_PORT: u16 = 80;
 
 /// Validated configuration of the worker.
@@ -56,7 +51,6 @@ impl RabbitMq {
             return invalid("AMQP_URL", "must be amqp://user:password@host:port/vhost");
         };
         uri.query.heartbeat.get_or_insert(HEARTBEAT_SECS);
-        uri.query.frame_max.get_or_insert(FRAME_MAX);
         Ok(Self { uri, authority })
     }
 }
@@ -242,12 +236,11 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_valid_configuration_gets_connection_limits() {
+    fn a_valid_configuration_gets_a_heartbeat() {
         let settings = Settings::validate(config()).unwrap();
         let broker = RabbitMq::new(BROKER, None).unwrap();
         assert_eq!(broker.uri.vhost, "orlop");
         assert_eq!(broker.uri.query.heartbeat, Some(HEARTBEAT_SECS));
-        assert_eq!(broker.uri.query.frame_max, Some(FRAME_MAX));
         assert_eq!(settings.retry_schedule.queues.len(), 2);
         assert_eq!(settings.handler.address, "mailer:3000");
     }

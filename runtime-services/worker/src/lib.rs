@@ -161,7 +161,7 @@ impl Jobs {
             };
             let Err(error) = ended else { return };
             self.dispatcher.history.connection_lost();
-            is_isolating = error.is_unreadable_message();
+            is_isolating = error.is_caused_by_message();
             let report = error.report();
             // Log each kind of error once. The statistics always contain the present one.
             if last_error.replace(report.kind) != Some(report.kind) {

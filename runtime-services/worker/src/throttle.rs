@@ -74,7 +74,7 @@ impl Throttle {
     }
 
     /// The broker counts a lost connection against all messages that the worker has. With one
-    /// message at a time, only the unreadable one reaches the delivery limit.
+    /// message at a time, only the one that ends it reaches the delivery limit.
     pub(crate) fn set_isolating(&mut self, isolating: bool) {
         self.is_isolating = isolating;
     }

@@ -1,4 +1,5 @@
-//! TCP proxy between a worker and the broker. It can cut the connections and simulate an alarm.
+//! TCP proxy between a worker and the broker. It can cut the connections, simulate an alarm, and
+//! deliver a property that lapin cannot publish.
 
 use std::{io, net::SocketAddr, time::Duration};
 
@@ -18,6 +19,9 @@ const BUFFERED_FRAMES: usize = 64;
 
 /// Type octet of a frame that announces the content of a published message.
 const CONTENT_HEADER: u8 = 2;
+
+/// In the properties of a delivery, the proxy replaces this text with bytes that are not UTF-8.
+pub(crate) const NOT_UTF8: &str = "not-utf-8";
 
 const HEARTBEAT: [u8; 8] = [8, 0, 0, 0, 0, 0, 0, 0xCE];
 
@@ -142,7 +146,14 @@ async fn forward_to_worker(
     to_worker: mpsc::Sender<Vec<u8>>,
 ) -> io::Result<()> {
     loop {
-        send(&to_worker, read_frame(&mut broker).await?).await?;
+        let mut frame = read_frame(&mut broker).await?;
+        if frame[0] == CONTENT_HEADER {
+            let mut texts = frame.windows(NOT_UTF8.len());
+            if let Some(start) = texts.position(|text| text == NOT_UTF8.as_bytes()) {
+                frame[start..][..NOT_UTF8.len()].fill(0xFF);
+            }
+        }
+        send(&to_worker, frame).await?;
     }
 }
 
