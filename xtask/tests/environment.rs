@@ -65,7 +65,7 @@ fn a_damaged_store_is_deleted_instead_of_restored() {
     let checkout = Checkout::with_saved_dependencies("damaged");
     let mut stores = fs::read_dir(checkout.0.join("cache/orlop/dependencies")).unwrap();
     let store = stores.next().unwrap().unwrap().path();
-    fs::write(store.join("deps/libserde-1.rlib"), "").unwrap();
+    fs::write(store.join("build/serde/1/out/libserde-1.rlib"), "").unwrap();
     let output = checkout.dependencies("restore");
     assert!(String::from_utf8_lossy(&output.stderr).contains("damaged"));
     assert!(!store.exists() && !checkout.0.join("target/debug").exists());

@@ -120,7 +120,7 @@ impl Client {
             request = request.header("host", "api");
         }
         for (name, value) in headers {
-            request = request.header(*name, *value);
+            request = request.header(*name, value.as_bytes());
         }
         let request = request.body(body.to_owned().into())?;
         let answered = async {
