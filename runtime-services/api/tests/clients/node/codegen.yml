@@ -7,4 +7,4 @@ generates:
     config:
       useTypeImports: true
       scalars: {Decimal: string, Long: number, Timestamp: string}
-emitLegacyCommonJSImports: false
+importExtension: .js
