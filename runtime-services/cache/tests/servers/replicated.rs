@@ -99,6 +99,11 @@ fn every_answer_is_that_of_a_plain_server() {
 #[ignore = "needs redis-server"]
 fn a_handover_fails_no_command_and_loses_no_write() {
     let group = Group::start(near_cache(LONG_MILLIS));
+    // The Sentinels are not told of handovers. One that sees the new primary for eight seconds would make it a
+    // replica again, so their command for that gets a name that no server knows.
+    for sentinel in &group.sentinels {
+        sentinel.run("SENTINEL SET cache rename-command SLAVEOF UNKNOWN");
+    }
     let mut blocked = group.proxy.connect();
     blocked.send("BLPOP jobs 0");
     let script = "EVAL return·redis.call('incr',KEYS[1]) 1";

@@ -14,9 +14,10 @@ public class Check {
         var factory = new LettuceConnectionFactory(LettuceConnectionFactory.createRedisConfiguration(System.getenv("REDIS_URL")));
         factory.afterPropertiesSet();
         var cache = RedisCacheManager.create(factory).getCache("pages");
-        cache.put("a", "one");
+        // put and clear may return before the server has the change.
+        cache.putIfAbsent("a", "one");
         check("one".equals(cache.get("a", String.class)), "get");
-        cache.clear();
+        cache.invalidate();
         check(cache.get("a") == null, "clear");
 
         var template = new RedisTemplate<String, Object>();
