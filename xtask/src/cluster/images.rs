@@ -265,7 +265,7 @@ fn create(
         "config": {"Entrypoint": [Path::new("/").join(name)], "User": "65535:65535"},
         "rootfs": {
             "type": "layers",
-            "diff_ids": [format!("sha256:{}", hex::encode(Sha256::digest(fs::read(&layer)?)))],
+            "diff_ids": [crate::images::digest(&fs::read(&layer)?)],
         },
     });
     let manifest = json!([{

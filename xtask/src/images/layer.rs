@@ -105,7 +105,7 @@ impl Layer {
 }
 
 /// The hash in the notation of image formats: `sha256:...`.
-pub(super) fn digest(bytes: &[u8]) -> String {
+pub(crate) fn digest(bytes: &[u8]) -> String {
     format!("sha256:{}", hex::encode(Sha256::digest(bytes)))
 }
 

@@ -35,6 +35,7 @@ pub(crate) use deliver::deliver;
 pub(crate) use engine::{
     Engine, MICROMAMBA_IMAGE_VARIABLE, RUST_IMAGE_VARIABLE, build_in_container,
 };
+pub(crate) use layer::digest;
 pub(crate) use selection::{LOCAL_MONGODB, Selection, of_operator};
 
 /// The registry in the names of images in manifests and in the local cluster.

@@ -311,10 +311,7 @@ fn acl(users: &[(&str, &str, &str)]) -> String {
 }
 
 fn hash(password: &str) -> String {
-    let digest = Sha256::digest(password.as_bytes());
-    digest
-        .iter()
-        .fold(String::new(), |text, byte| text + &format!("{byte:02x}"))
+    hex::encode(Sha256::digest(password))
 }
 
 pub(super) fn replication(passwords: &Passwords<'_>) -> String {

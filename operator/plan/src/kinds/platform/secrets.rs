@@ -325,11 +325,7 @@ impl ValidatedSecret {
         let bytes = || entropy.bytes(purpose).take(self.length).collect::<Vec<_>>();
         match self.declared.encoding.unwrap_or_default() {
             SecretEncoding::Alphanumeric => entropy.letters_and_digits(purpose, self.length),
-            SecretEncoding::Hex => bytes()
-                .iter()
-                .map(|byte| format!("{byte:02x}"))
-                .collect::<Vec<_>>()
-                .concat(),
+            SecretEncoding::Hex => hex::encode(bytes()),
             SecretEncoding::Base64 => BASE64_STANDARD.encode(bytes()),
             SecretEncoding::Base64Url => BASE64_URL_SAFE.encode(bytes()),
         }
