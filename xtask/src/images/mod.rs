@@ -21,6 +21,7 @@ mod libraries;
 mod programs;
 mod selection;
 
+use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
@@ -99,8 +100,7 @@ pub(crate) fn build_into(
     profile: Profile,
     progress: Progress,
 ) -> Result<Vec<Image>> {
-    std::fs::create_dir_all(store)
-        .with_context(|| format!("failed to create {}", store.display()))?;
+    let _lock = lock(store, progress)?;
     let list = store.join(LIST);
     let earlier = read_list(&list);
     let mut definitions = definition::read_all(&root.join(DEFINITIONS))?;
@@ -168,7 +168,26 @@ pub(crate) fn names(root: &Path, selection: &Selection, also: &[&str]) -> Result
 pub(crate) fn prepare(root: &Path, progress: Progress) -> Result<()> {
     let mut definitions = definition::read_all(&root.join(DEFINITIONS))?;
     definitions.retain(|it| Selection::AllAnd(&[]).includes(it, &[]));
-    base::prepare(&definitions, &root.join("target/images"), progress)
+    let store = root.join("target/images");
+    let _lock = lock(&store, progress)?;
+    base::prepare(&definitions, &store, progress)
+}
+
+/// Creates the store, and keeps other commands out of it until the file is dropped. A build removes the
+/// unfinished files that it finds, so two builds of one image would destroy each other's work.
+///
+/// The wait ends with the other build, whose commands all have a time limit.
+fn lock(store: &Path, progress: Progress) -> Result<File> {
+    let path = store.join("lock");
+    let failure = || format!("failed to lock {}", path.display());
+    let created = std::fs::create_dir_all(store).and_then(|()| File::create(&path));
+    let file = created.with_context(failure)?;
+    if file.try_lock().is_err() {
+        progress.step("wait for another build of images", || {
+            file.lock().with_context(failure)
+        })?;
+    }
+    Ok(file)
 }
 
 /// The images of this checkout that were built last.
@@ -180,4 +199,26 @@ pub(crate) fn built(root: &Path) -> Vec<Image> {
 fn read_list(list: &Path) -> Vec<Image> {
     let text = std::fs::read(list).unwrap_or_default();
     serde_json::from_slice(&text).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::thread;
+
+    use super::*;
+
+    #[test]
+    fn a_second_build_gets_the_store_only_after_the_first() {
+        let store = std::env::temp_dir().join(format!("orlop-store-{}", std::process::id()));
+        let finished = store.join("finished");
+        let first = lock(&store, Progress::new()).unwrap();
+        assert!(File::open(store.join("lock")).unwrap().try_lock().is_err());
+        thread::scope(|scope| {
+            let second = scope.spawn(|| lock(&store, Progress::new()).map(|_| finished.exists()));
+            File::create(&finished).unwrap();
+            drop(first);
+            assert!(second.join().unwrap().unwrap());
+        });
+        crate::folder::remove(&store).unwrap();
+    }
 }
