@@ -85,6 +85,22 @@ impl JobQueue {
         publish(&channel, QUEUE, durations).await
     }
 
+    /// Declares another quorum queue if necessary, and publishes one message to it. Returns the number of messages
+    /// that it had before.
+    ///
+    /// # Errors
+    /// When the broker does not confirm the message, as it does not if the queue has no majority.
+    pub async fn add_to_queue(&self, name: &str) -> Result<u32> {
+        let (_connection, channel) = self.connect().await?;
+        let (options, kind) = (
+            QueueDeclareOptions::durable(),
+            argument("x-queue-type", "quorum"),
+        );
+        let queue = channel.queue_declare(name.into(), options, kind).await?;
+        publish(&channel, name, [0]).await?;
+        Ok(queue.message_count())
+    }
+
     /// Declares a new stream beside the queue, and deletes it again.
     ///
     /// # Errors

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::{batch::v1::Job, core::v1::Pod};
 use kube::{ResourceExt as _, api::EvictParams};
 use orlop_crds::{AppPlatform, BrokerTier};
 use orlop_suites::{
     JobLedger, JobQueue, Operator, TestNamespace, WAIT_MAX, ZoneFault, broker_nodes,
-    database::is_ready, eventually, figure, figure_seconds, fixture, in_namespace, observe_for,
-    process, readiness, ready_object, with,
+    database::is_ready, eventually, eventually_intact, figure, figure_seconds, fixture,
+    in_namespace, observe_for, process, readiness, ready_object, with,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -43,8 +43,13 @@ async fn rabbitmq_grows_and_shrinks_under_load_with_the_operator_killed_at_each_
         queue.append_to_stream(0..appended).await?;
         // The last step uses the volumes of removed nodes again.
         for nodes in [3, 5, 3, 1, 3] {
-            run.change("nodes", json!(nodes), &format!("to-{nodes}-nodes"))
-                .await?;
+            let case = format!("to-{nodes}-nodes");
+            let change = run.change("nodes", json!(nodes), &case);
+            if nodes == 1 {
+                a_late_queue_survives(namespace, &queue, change).await?;
+            } else {
+                change.await?;
+            }
             let pods = broker_nodes(namespace).await?;
             ensure!(pods.len() == nodes, "{} pods exist", pods.len());
             eventually(WAIT_MAX, "streams work", async || {
@@ -64,6 +69,27 @@ async fn rabbitmq_grows_and_shrinks_under_load_with_the_operator_killed_at_each_
         run.finish().await
     })
     .await
+}
+
+/// Declares a queue when the operator has already decided that the second node has none and may leave.
+async fn a_late_queue_survives(
+    namespace: &TestNamespace,
+    queue: &JobQueue,
+    shrink: impl Future<Output = Result<()>>,
+) -> Result<()> {
+    let jobs = namespace.api::<Job>();
+    let add = async || queue.add_to_queue("late").await;
+    let declare = async {
+        eventually(CHANGED_WITHIN, "the second node leaves", async || {
+            Ok(jobs.get("app-mq-mq1-leave").await?)
+        })
+        .await?;
+        eventually(WAIT_MAX, "a queue is declared", add).await
+    };
+    tokio::try_join!(shrink, declare)?;
+    let kept = eventually_intact(WAIT_MAX, "the late queue works", add).await?;
+    ensure!(kept > 0, "the late queue has lost its message");
+    Ok(())
 }
 
 async fn faults(engine: &'static str) -> Result<()> {

@@ -511,3 +511,32 @@ fn an_old_version_does_not_grow() {
     assert_eq!(world.simulation.ready().0, Reason::ResizeBlocked);
     assert_eq!(world.simulation.stateful_sets(), ["hold"]);
 }
+
+#[test]
+fn a_removal_that_a_stream_or_a_classic_queue_holds_up_can_be_taken_back() {
+    for kind in [QueueKind::Stream, QueueKind::Classic] {
+        let mut world = World::new(0, 0);
+        world.resize(3).settle();
+        world.resize(1).step();
+        world.declare(kind, "hold-mq2");
+        world.are_streams_behind = true;
+        for _ in 0..STEPS_MAX / 4 {
+            world.step();
+        }
+        assert!(
+            world
+                .simulation
+                .tier
+                .status
+                .as_ref()
+                .unwrap()
+                .is_removing_member
+        );
+        world.resize(3);
+        for _ in 0..STEPS_MAX / 4 {
+            world.step();
+        }
+        let (reason, message) = world.simulation.ready();
+        assert_eq!(reason, Reason::Available, "{kind:?}: {message}");
+    }
+}

@@ -65,11 +65,22 @@ const TASK_TIMEOUT: Duration = Duration::from_secs(180);
 /// the node would refuse consumers of streams when it returns. So the member is deleted first, and the node stops at
 /// once, because the coordinator takes a running node back. If the coordinator has no majority for that, the first node
 /// `$1` becomes its only member when the second one leaves. The node must still leave if these two commands fail.
+///
+/// A client may have declared a queue since the operator has last looked. If the node left with it, a classic queue would
+/// be deleted, and a quorum queue with two members would never have a majority again. So the script asks once more,
+/// before and after the stop. If the node has a queue, it runs on, and the operator moves that queue first.
 pub(super) const LEAVE: Task = Task {
     name: "leave",
-    script: r#"rabbitmqctl --node "$0" eval 'Forgotten = catch rabbit_stream_coordinator:forget_node(node()),
+    script: r#"stay_if_needed() {
+  queues=$(rabbitmqctl --node "$1" eval 'length([Queue || Queue <- rabbit_amqqueue:list_durable(),
+    not rabbit_amqqueue:is_exclusive(Queue), lists:member(binary_to_atom(_1), rabbit_queue_type:get_nodes(Queue))]).' "$0") || exit
+  [ "$queues" = 0 ] || exec rabbitmqctl --node "$0" start_app
+}
+stay_if_needed "$1"
+rabbitmqctl --node "$0" eval 'Forgotten = catch rabbit_stream_coordinator:forget_node(node()),
   {Forgotten, catch ra:force_delete_server(coordination, {rabbit_stream_coordinator, node()}), rabbit:stop()}.'
 rabbitmqctl --node "$0" stop_app || exit
+stay_if_needed "$1"
 rabbitmqctl --node "$1" eval '[ra_server_proc:force_shrink_members_to_current_member({rabbit_stream_coordinator, node()})
   || is_pid(whereis(rabbit_stream_coordinator)), length(rabbit_nodes:list_members()) =< 2].'
 rabbitmqctl --node "$0" reset"#,

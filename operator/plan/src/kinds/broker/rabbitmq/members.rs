@@ -21,6 +21,7 @@ use orlop_crds::{Fix, broker_tier::RabbitMq};
 
 use crate::{
     kinds::broker::status::Pass,
+    program::job,
     protocols::rabbitmq::{
         action::{Action, Member},
         reading::{BrokerReading, Cluster, Placement, QueueKind},
@@ -155,6 +156,12 @@ impl Members {
         let Some(cluster) = &reading.cluster else {
             return Step::None;
         };
+        if self.may_keep_last(pass, nodes, cluster) {
+            return Step::Record(Self {
+                is_removing: false,
+                ..self
+            });
+        }
         let has_stray = |index: &u8| {
             let mut strays = cluster.strays.iter();
             strays.any(|((host, _), polls)| {
@@ -181,6 +188,21 @@ impl Members {
             return Step::None;
         }
         self.shrink(pass, nodes, cluster)
+    }
+
+    /// Whether the node that is being removed is declared again, and has not begun to leave. Otherwise a stream or a
+    /// classic queue that holds up the removal would do so for ever.
+    fn may_keep_last(self, pass: Pass<'_>, nodes: &Nodes, cluster: &Cluster) -> bool {
+        let host = nodes.host(self.count - 1);
+        let has_ended = |job| job::result(job, pass.observed).is_some();
+        self.is_removing
+            && self.count <= nodes.wanted
+            && cluster.in_sync.contains(&host)
+            && cluster
+                .placements
+                .iter()
+                .any(|queue| queue.nodes.contains(&host))
+            && pass.observed.jobs().all(has_ended)
     }
 
     fn grow(self, reading: &BrokerReading) -> Step {

@@ -151,7 +151,8 @@ pub(super) fn of_members(
         // A failed Job is replaced, so the command selects the pods of the present one.
         let fix = format!(
             "wait; if that does not end, `kubectl logs --selector {}={}` shows RabbitMQ's answers to the last \
-             attempts: repair or delete the stream that they name",
+             attempts: repair or delete the stream that they name; if they name none, keep clients from declaring \
+             new streams for a minute",
             labels::TASK_OF,
             nodes.tier.name
         );
