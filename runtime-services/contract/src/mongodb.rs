@@ -64,6 +64,8 @@ pub struct DrillConfig {
 /// Old data is named by the UID of the Restore that has replaced it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum VolumeTask {
+    /// Fails unless the volume has this old data. It changes nothing.
+    Find(String),
     /// Makes the present data the old data of `restore`. The member then starts empty, or with the old
     /// data of `bring_back`.
     SetAside {

@@ -24,6 +24,10 @@ pub(crate) fn run(root: &Path, task: &VolumeTask) -> Result<String> {
         check_stopped(root)?;
     }
     match task {
+        VolumeTask::Find(restore) => ensure!(
+            old(restore)?.join(COMPLETE).exists(),
+            "the volume does not have the old data"
+        ),
         VolumeTask::SetAside {
             restore,
             bring_back,
@@ -182,6 +186,14 @@ mod tests {
                 "{paths:?}"
             );
         }
+    }
+
+    #[test]
+    fn only_old_data_that_is_complete_is_found() {
+        let find = VolumeTask::Find("uid".to_owned());
+        let paths = ["a", "orlop-old/uid/b", "orlop-old/uid/orlop-complete"];
+        assert_eq!(after("find", &paths, &find), ["a", "uid: b"]);
+        assert!(run(Path::new("/nonexistent"), &find).is_err());
     }
 
     #[test]

@@ -294,6 +294,23 @@ fn after_a_failed_or_deleted_restore_the_nodes_start_as_they_were() {
 }
 
 #[test]
+fn a_deleted_restore_has_not_failed_if_its_job_has_exchanged_the_data() {
+    let mut nodes = Nodes::replacing();
+    nodes.simulation.observed.restores.clear();
+    nodes.settle();
+    nodes.answer(|primary, _| primary.restores = vec![restore_key("harbour", "hold", "back")]);
+    assert_eq!(nodes.settle(), [""; 0]);
+    assert_eq!(nodes.record().failure, None);
+    assert!(
+        nodes
+            .record()
+            .result
+            .unwrap()
+            .contains("the data comes from it")
+    );
+}
+
+#[test]
 fn a_restore_from_which_the_data_comes_stops_nothing() {
     let mut nodes = Nodes::settled(&json!({"postgres": {}}));
     nodes.add_restore(&json!("Accepted"));
@@ -322,6 +339,34 @@ fn a_new_database_starts_only_with_the_data_of_its_restore() {
     assert_eq!(nodes.settle(), ["job"]);
     nodes.end_job("Complete");
     assert_eq!(nodes.settle(), ["start 0"]);
+}
+
+#[test]
+fn a_database_that_is_applied_again_waits_for_a_restore_only_if_it_has_no_data() {
+    let metadata = json!({"name": "data-hold-0", "labels": {"orlop.dev/owner-name": "hold"}});
+    let claim = json!({"metadata": metadata, "status": {"phase": "Bound"}});
+    for phase in [json!(null), json!("Refused"), json!("Failed")] {
+        for (has_served, has_volume) in [(true, true), (true, false), (false, true)] {
+            let mut nodes = Nodes::new(&json!({"postgres": {}}));
+            if !has_served {
+                nodes.add_restore(&phase);
+            }
+            nodes.settle();
+            nodes.add_restore(&phase);
+            nodes.simulation.delete_and_apply_again();
+            nodes.simulation.claims = Vec::from_iter(has_volume.then(|| claim.clone()));
+            let has_data = has_served && has_volume;
+            assert_eq!(nodes.settle() == ["start 0"], has_data, "{phase}");
+            // The claim that a failed Restore creates has no data.
+            nodes.simulation.claims = vec![claim.clone()];
+            assert_eq!(nodes.settle(), [""; 0], "{phase}");
+            assert_eq!(
+                nodes.simulation.ready().0 == Reason::Available,
+                has_data,
+                "{phase}"
+            );
+        }
+    }
 }
 
 #[test]

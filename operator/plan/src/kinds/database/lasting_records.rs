@@ -6,11 +6,14 @@
 //!
 //! A new DatabaseTier that finds such copies first takes them into its status, and starts nothing in that pass. Then
 //! it goes on from there. For example, it finishes the restore, or starts with the earlier data if the Restore is gone.
+//!
+//! The Secret also records that a new database waits for its first data. Its volumes cannot show that, because a failed
+//! restore leaves empty ones. Any other database with volumes starts with them, and waits for no Restore.
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Secret};
 use orlop_crds::{
-    DatabaseTierStatus, Fix, Reason, RootCause,
+    DatabaseTierStatus, Fix, Reason, Restore, RootCause,
     database_tier::{RestoreRecord, RestoreStep},
 };
 use serde::de::DeserializeOwned;
@@ -18,16 +21,18 @@ use serde_json::json;
 
 use super::backup::restores;
 use crate::{
-    Observed, Report, Writes,
+    ObjectName, Observed, Report, Writes,
     engine::soon,
-    kube::metadata,
-    tier::{self, Tier},
+    kube::{labels, metadata},
+    tier::{self, Tier, Volumes},
 };
 
 /// Annotation with a copy of `status.restore`.
 const RESTORE: &str = "orlop.dev/unfinished-restore";
 /// Annotation with a copy of `status.oldData`.
 const OLD_DATA: &str = "orlop.dev/old-data";
+/// Annotation that is `true` while the database waits for its first data.
+const IS_EMPTY: &str = "orlop.dev/awaits-first-restore";
 
 /// The Secret of the keys with the copies. It is written before the Jobs and the nodes of the recorded step.
 pub(super) fn add_to(
@@ -37,15 +42,53 @@ pub(super) fn add_to(
 ) -> Secret {
     let restore = recorded.restore.as_ref();
     let restore = restore.filter(|record| is_unfinished(record, observed));
-    let copies = [
-        restore.map(|record| (RESTORE, json!(record))),
-        (!recorded.old_data.is_empty()).then(|| (OLD_DATA, json!(recorded.old_data))),
-    ];
-    for (name, copy) in copies.into_iter().flatten() {
-        let annotations = keys.metadata.annotations.get_or_insert_default();
-        annotations.insert(name.to_owned(), copy.to_string());
+    let old_data = Some(&recorded.old_data).filter(|all| !all.is_empty());
+    let secret = keys.metadata.name.clone().unwrap_or_default();
+    let is_empty = awaited_restore(&secret, recorded, observed).is_some();
+    for (name, copy) in [
+        (RESTORE, json!(restore)),
+        (OLD_DATA, json!(old_data)),
+        (IS_EMPTY, json!(is_empty.then_some(true))),
+    ] {
+        // Leaving a copy out would not remove it from a Secret that a backup tool has created again, because that tool
+        // then owns it. The next DatabaseTier would repeat the step of a restore that has long ended. So it becomes `null`.
+        let is_stored = stored(&secret, name, observed).is_some();
+        if is_stored || !copy.is_null() {
+            let annotations = keys.metadata.annotations.get_or_insert_default();
+            annotations.insert(name.to_owned(), copy.to_string());
+        }
     }
     keys
+}
+
+/// The Restore for which a new database waits. `None` if it has kept data, which it must serve although a
+/// refused Restore from long ago names it, or one that has stayed in Git.
+pub(super) fn awaited_restore<'a>(
+    keys: &str,
+    recorded: &DatabaseTierStatus,
+    observed: &'a Observed,
+) -> Option<&'a Restore> {
+    // A claim without this label is one that a user has prepared for the new database.
+    let is_kept = |claim: &PersistentVolumeClaim| {
+        let was_used = metadata::label(&claim.metadata, labels::OWNER_NAME).is_some();
+        was_used && tier::is_of_node(claim) && tier::may_have_data(claim)
+    };
+    let is_empty = stored(keys, IS_EMPTY, observed) == Some("true")
+        || recorded
+            .restore
+            .as_ref()
+            .is_some_and(|record| record.failure.is_some())
+        || !observed.claims.iter().any(is_kept);
+    restores::awaited(observed).filter(|_| recorded.primary.is_none() && is_empty)
+}
+
+/// The claim that [`awaited_restore`] needs to know. With both engines, the first node has the name of its database.
+pub(super) fn claim_to_read(tier: &Tier, observed: &Observed) -> Option<ObjectName> {
+    restores::awaited(observed).map(|_| Volumes::claim_of(&format!("{}-0", tier.name)))
+}
+
+fn stored<'a>(keys: &str, annotation: &str, observed: &'a Observed) -> Option<&'a str> {
+    metadata::annotation(&observed.secret(keys)?.metadata, annotation)
 }
 
 /// From the first change of the data until the Restore has read its result. Without a record, it would run again.
@@ -115,7 +158,7 @@ fn read<T: DeserializeOwned>(
     tier: &Tier,
 ) -> Result<Option<T>, Box<RootCause>> {
     let text = metadata::annotation(&keys.metadata, annotation);
-    text.map(serde_json::from_str).transpose().map_err(|error| {
+    serde_json::from_str(text.unwrap_or("null")).map_err(|error| {
         let secret = keys.metadata.name.as_deref().unwrap_or_default();
         let detail = format!(
             "the record of a restore in the Secret '{secret}' is damaged at character {}",

@@ -61,7 +61,10 @@ impl Reconcile for DatabaseTier {
         };
         let binding = BindingReference::of(&tier.name).name;
         let secrets = [binding, bindings::variables_secret(&tier.name), credentials];
-        [ObjectName::secrets(secrets), of_engine].concat()
+        let mut names = [ObjectName::secrets(secrets), of_engine].concat();
+        let claim = lasting_records::claim_to_read(tier, observed);
+        names.extend(claim.filter(|claim| !names.contains(claim)));
+        names
     }
 
     fn needs(database: &ValidatedDatabase, observed: &Observed) -> Needs {

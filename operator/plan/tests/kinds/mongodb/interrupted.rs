@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use orlop_crds::{Reason, database_tier::RestoreStep};
-use orlop_plan::{Kind, Object};
+use orlop_plan::{Object, mongodb::Part};
 use serde_json::json;
 
 use super::{restores::Restores, shards::Shards};
+
+const RECORD: &str = "orlop.dev/unfinished-restore";
 
 /// A database that was deleted and applied again while its Job loaded a backup.
 fn deleted_while_loading() -> Restores {
@@ -89,7 +91,6 @@ fn annotations_of_keys(model: &mut Restores) -> &mut BTreeMap<String, String> {
 
 #[test]
 fn a_damaged_record_of_an_unfinished_restore_starts_no_node_until_its_fix_is_run() {
-    const RECORD: &str = "orlop.dev/unfinished-restore";
     let mut model = deleted_while_loading();
     model.all.simulation.observed.restores.clear();
     let annotations = annotations_of_keys(&mut model);
@@ -132,7 +133,36 @@ fn a_database_that_was_deleted_during_a_restore_never_serves_half_of_the_backup(
         model.serves(keeps_restore);
         model.succeed();
         model.settle();
-        let keys = model.all.simulation.child(Kind::Secret, "hold-mongo-keys");
-        assert!(!keys.unwrap().to_string().contains("unfinished-restore"));
+        // A record that is only left out would stay in a Secret that another program has created.
+        assert_eq!(annotations_of_keys(&mut model)[RECORD], "null");
+        model.all.simulation.delete_and_apply_again();
+        assert_eq!(model.settle(), "");
+        model.serves(keeps_restore);
     }
+}
+
+#[test]
+fn an_undo_changes_nothing_if_the_volumes_lack_the_old_data_of_its_record() {
+    let mut model = Restores::of(Shards::plain());
+    model.add("back", None, &json!({}));
+    model.settle();
+    model.old_data.clear();
+    model.add("undo", None, &json!({"from": {"oldData": "back"}}));
+    assert_eq!(model.settle(), "");
+    let failure = model.status().restore.unwrap().failure.unwrap();
+    assert!(failure.contains("data-hold-0"), "{failure}");
+    model.serves(true);
+}
+
+#[test]
+fn a_restore_from_another_store_does_not_run_again_when_it_is_applied_again_with_its_database() {
+    let mut model = Restores::of(Shards::plain());
+    let data = model.all.sets.get_mut(&Part::Shard(0)).unwrap();
+    data.restores.insert("harbour/hold/seed".to_owned());
+    model.add("seed", None, &json!({}));
+    model.all.simulation.delete_and_apply_again();
+    assert_eq!(model.settle(), "");
+    let result = model.status().restore.unwrap().result.unwrap();
+    assert!(result.contains("has run before"), "{result}");
+    model.serves(false);
 }

@@ -94,8 +94,7 @@ impl Restores {
                 self.load();
                 self.outcome
             } else {
-                self.move_files(pod);
-                Some("Complete")
+                Some(self.move_files(pod))
             };
             let mut children = self.all.simulation.observed.children.iter_mut();
             if let Some(Object::Job(job)) = children.find(|it| it.name() == job.name()) {
@@ -149,8 +148,8 @@ impl Restores {
         self.log.push("load".to_owned());
     }
 
-    /// The Job for the first volume moves all data of the model.
-    fn move_files(&mut self, pod: &Value) {
+    /// The Job for the first volume moves all data of the model. Returns the condition with which the Job ends.
+    fn move_files(&mut self, pod: &Value) -> &'static str {
         let task: VolumeTask =
             serde_json::from_str(pod["containers"][0]["env"][0]["value"].as_str().unwrap())
                 .unwrap();
@@ -159,6 +158,20 @@ impl Restores {
         );
         let claim = pod["volumes"].as_array().unwrap().last().unwrap()["persistentVolumeClaim"]["claimName"].as_str().unwrap();
         match task {
+            VolumeTask::Find(restore) => {
+                // Only a claim that a test has replaced by an empty one has a time.
+                let mut claims = self
+                    .all
+                    .simulation
+                    .claims
+                    .iter()
+                    .map(|claim| &claim["metadata"]);
+                let is_empty = claims
+                    .any(|other| other["name"] == claim && !other["creationTimestamp"].is_null());
+                if is_empty || !self.old_data.contains_key(&restore) {
+                    return "Failed";
+                }
+            }
             VolumeTask::Clear => self.log.push(format!("clear {claim}")),
             _ if claim != "data-hold-0" => (),
             VolumeTask::SetAside {
@@ -180,6 +193,7 @@ impl Restores {
                 self.log.push("discard".to_owned());
             }
         }
+        "Complete"
     }
 
     fn replace(&mut self, (sets, cluster): Data) -> Data {

@@ -3,7 +3,7 @@
 use k8s_openapi::api::batch::v1::Job;
 use orlop_contract::backup::restore_key;
 use orlop_crds::{
-    Fix, Reason, Restore, RootCause,
+    CommonStatus as _, Fix, Reason, Restore, RestoreStatus, RootCause,
     database_tier::{RestoreRecord, RestoreStep},
     restore::RestorePhase,
 };
@@ -115,9 +115,15 @@ pub(crate) fn held(tier: &Tier, restore: &Restore) -> RootCause {
         Some(RestorePhase::Failed) => Reason::RestoreFailed,
         _ => Reason::Restoring,
     };
+    let own_cause = restore.status.as_ref().and_then(RestoreStatus::cause);
     let fix = match reason {
-        Reason::Restoring => reason.into(),
-        _ => Fix::outside("read its status, then replace it by a Restore that works, or delete it"),
+        Reason::Restoring if own_cause.is_none_or(|cause| cause.reason.is_transient()) => {
+            reason.into()
+        }
+        _ => Fix::outside(
+            "read its status; to start with a backup, create a Restore that works and then delete this one; to start \
+             without one, only delete it",
+        ),
     };
     RootCause::new(
         reason,

@@ -47,25 +47,25 @@ fn claims_by_set(mongodb: &ValidatedMongoDb, shards: Option<u8>) -> Vec<Vec<Stri
         .collect()
 }
 
-/// A claim without which the old data cannot come back.
+/// A claim without which the old data cannot come back. `found` are the claims that have their part of it.
 ///
 /// Each replica set needs one member that starts with its part, and the others copy it. The volume of a member that
 /// was removed before the data was set aside does not count, because it lacks all later changes.
 pub(super) fn lost_claim(
     data: &OldData,
     mongodb: &ValidatedMongoDb,
-    observed: &Observed,
+    found: &[&String],
 ) -> Option<String> {
     let is_current =
         |claim: &&String| data.volumes.contains(claim) && !data.outdated.contains(claim);
-    let has_data =
-        |claim: &String| is_usable(claim, observed) && !is_replaced(claim, data, observed);
     // The old data has at most as many shards as volumes. A surplus shard has none of them, and is skipped.
     let shards = u8::try_from(data.volumes.len()).unwrap_or(u8::MAX);
     let sets = claims_by_set(mongodb, Some(shards));
     sets.iter().find_map(|claims| {
         let starting = claims.iter().take(mongodb.nodes.wanted.into());
-        let is_lost = !starting.filter(is_current).any(has_data);
+        let is_lost = !starting
+            .filter(is_current)
+            .any(|claim| found.contains(&claim));
         claims.iter().find(is_current).filter(|_| is_lost).cloned()
     })
 }
@@ -104,8 +104,18 @@ pub(super) fn is_usable(claim: &str, observed: &Observed) -> bool {
 
 impl Tasks<'_> {
     pub(super) fn are_done(&self) -> bool {
-        let result = |name: ObjectName| job::result(self.observed.job(&name.name)?, self.observed);
-        self.names().all(|name| result(name) == Some(Ok(())))
+        self.succeeded()
+            .is_some_and(|claims| claims.len() == self.list.len())
+    }
+
+    /// The claims whose Jobs have succeeded. `None` until all Jobs have ended.
+    pub(super) fn succeeded(&self) -> Option<Vec<&String>> {
+        let mut claims = Vec::new();
+        for entry @ (claim, _) in &self.list {
+            let result = job::result(self.observed.job(&self.name(entry))?, self.observed)?;
+            claims.extend(result.is_ok().then_some(claim));
+        }
+        Some(claims)
     }
 
     /// The Jobs that must stay.
@@ -127,23 +137,26 @@ impl Tasks<'_> {
     /// Why one of the Jobs has failed or cannot start.
     pub(super) fn cause(&self, now: Timestamp) -> Option<RootCause> {
         let mut jobs = self
-            .names()
-            .filter_map(|name| self.observed.job(&name.name));
+            .list
+            .iter()
+            .filter_map(|entry| Some((self.observed.job(&self.name(entry))?, &entry.1)));
         let component = &self.mongodb.nodes.tier.component;
-        jobs.find_map(|job| match restores::outcome(job, self.observed) {
-            None => blocked(job, component, self.observed, now),
-            Some(Ok(_)) => None,
-            Some(Err(failure)) => {
-                let message = format!("the files on a volume cannot be moved: {failure}");
-                Some(
-                    Cause::new(Reason::RestoreFailed, message)
-                        .at(component, &job::name(job))
-                        .with_fix(Fix::outside(
-                            "correct the cause and delete the Job, which then runs again",
-                        )),
-                )
-            }
-        })
+        jobs.find_map(
+            |(job, task)| match (restores::outcome(job, self.observed), task) {
+                (None, _) => blocked(job, component, self.observed, now),
+                (Some(Ok(_)), _) | (_, VolumeTask::Find(_)) => None,
+                (Some(Err(failure)), _) => {
+                    let message = format!("the files on a volume cannot be moved: {failure}");
+                    Some(
+                        Cause::new(Reason::RestoreFailed, message)
+                            .at(component, &job::name(job))
+                            .with_fix(Fix::outside(
+                                "correct the cause and delete the Job, which then runs again",
+                            )),
+                    )
+                }
+            },
+        )
     }
 
     fn name(&self, task: &(String, VolumeTask)) -> String {
@@ -165,9 +178,15 @@ impl Tasks<'_> {
         let pod = Agent::MongoDb.run(pod, "volume", &json!(task));
         let mut template = pod.pod(&nodes.tier, agent::volume(Some(claim.clone())));
         agent::add_label(&mut template, labels::ROLE, ROLE);
+        // A search answers by its failure, and the database is stopped meanwhile.
+        let attempts = if matches!(task, VolumeTask::Find(_)) {
+            1
+        } else {
+            ATTEMPTS
+        };
         Job {
             metadata: nodes.tier.metadata(self.name(entry)),
-            spec: Some(job::unlimited(template, ATTEMPTS)),
+            spec: Some(job::unlimited(template, attempts)),
             status: None,
         }
     }

@@ -10,6 +10,7 @@ mod binding;
 mod build;
 pub(super) mod external;
 mod files;
+mod first_record;
 mod group;
 mod layout;
 mod plan;

@@ -2,7 +2,7 @@
 //!
 //! The status records each step before a pass acts on it:
 //!
-//! 1. `Stopping`: all nodes stop.
+//! 1. `Stopping`: all nodes stop. If old data comes back, Jobs look for it on the volumes.
 //! 2. `Moving`: a Job sets the data on each volume aside. If old data comes back, step 4 follows.
 //! 3. `Replacing`: an empty database with the shards of the backup starts. It admits no clients, and a Job
 //!    fills it. After a failure, the step `Returning` stops it and brings the data back.
@@ -23,7 +23,8 @@ use serde_json::json;
 use super::{
     Pass, ValidatedMongoDb, backups,
     files::{self, Tasks},
-    layout,
+    first_record::first_record,
+    keys_name, layout,
 };
 use crate::{
     Kind, Object, ObjectName, Observed,
@@ -33,11 +34,11 @@ use crate::{
             restores::{self, ATTEMPTS, ROLE},
             server::Server,
         },
+        lasting_records,
     },
     kube::{labels, metadata, pod_status, stable::whole_second},
     names,
     program::job,
-    protocols::mongodb::Part,
 };
 
 /// What the recorded step allows.
@@ -59,10 +60,9 @@ impl<'a> Stage<'a> {
         {
             return Self::Restoring(record);
         }
-        let is_new =
-            mongodb.recorded.primary.is_none() && !nodes(observed).any(pod_status::is_ready);
-        restores::awaited(observed)
-            .filter(|_| is_new)
+        let keys = keys_name(&mongodb.nodes.tier.name);
+        lasting_records::awaited_restore(&keys, &mongodb.recorded, observed)
+            .filter(|_| !nodes(observed).any(pod_status::is_ready))
             .map_or(Self::Serving, Self::Held)
     }
 
@@ -167,7 +167,7 @@ pub(super) fn advance(pass: &Pass<'_>, stage: Stage<'_>, is_settled: bool) -> Pr
             !claims.all(|claim| files::is_replaced(claim, data, pass.observed))
         });
         progress.discard(pass);
-        begin(pass, &progress.old_data).or_else(|| recorded.restore.clone())
+        first_record(pass, stage, &progress.old_data).or_else(|| recorded.restore.clone())
     };
     // The log of a failed Job stays as long as its Restore.
     let failed = record
@@ -195,35 +195,6 @@ pub(super) fn cause(pass: &Pass<'_>, stage: Stage<'_>) -> Option<RootCause> {
     Some(pass.tier().cause(Reason::Restoring, detail))
 }
 
-/// The first record of the oldest accepted Restore.
-fn begin(pass: &Pass<'_>, old_data: &[OldData]) -> Option<RestoreRecord> {
-    let (restore, mut record) =
-        restores::next(pass.mongodb.recorded.restore.as_ref(), pass.observed)?;
-    let old_data = |name: &String| old_data.iter().find(|it| it.restore == *name);
-    // The data itself knows the restores from which it comes.
-    let mut has_run = old_data(&record.name).is_some();
-    if nodes(pass.observed).any(pod_status::is_ready) {
-        let first = pass.set(Part::Shard(0))?.group?.leader();
-        has_run |= first.is_some_and(|it| {
-            it.view
-                .restores
-                .contains(&restores::key(pass.tier(), &record.name))
-        });
-    }
-    let route = restore.status.as_ref().and_then(|it| it.route.as_ref());
-    record.shards = route.and_then(|it| it.recovery.shards);
-    let earlier =
-        restores::old_data_of(restore).map(|name| old_data(name).filter(|it| !it.discarding));
-    record.brings_back = earlier.flatten().and_then(|it| it.uid.clone());
-    if has_run {
-        (record.step, record.result) = (RestoreStep::Ended, Some(restores::HAS_RUN.to_owned()));
-    } else if earlier.is_some() && record.brings_back.is_none() {
-        let failure = "the database no longer has a record of that old data";
-        (record.step, record.failure) = (RestoreStep::Ended, Some(failure.to_owned()));
-    }
-    Some(record)
-}
-
 impl Progress {
     /// Does the work of the recorded step, and returns the next record.
     fn step(&mut self, pass: &Pass<'_>, record: &RestoreRecord, is_settled: bool) -> RestoreRecord {
@@ -242,21 +213,11 @@ impl Progress {
             |step, failure: &str| (next.step, next.failure) = (step, Some(failure.to_owned()));
         match record.step {
             RestoreStep::Stopping if restore.is_none() => fail(after_failure, restores::DELETED),
-            RestoreStep::Stopping if have_stopped => {
-                let mut volumes = pass.mongodb.claims_of_restore(observed).unwrap_or_default();
-                volumes.retain(|it| files::is_usable(it, observed));
-                let needed = pass.mongodb.brought_back(record);
-                if let Some(claim) =
-                    needed.and_then(|data| files::lost_claim(data, pass.mongodb, observed))
-                {
-                    fail(
-                        after_failure,
-                        &format!("the claim {claim} with a part of the old data was deleted"),
-                    );
-                } else {
-                    (next.step, next.volumes) = (RestoreStep::Moving, volumes);
-                }
-            }
+            RestoreStep::Stopping if have_stopped => match self.volumes_to_move(pass, record) {
+                Some(Ok(volumes)) => (next.step, next.volumes) = (RestoreStep::Moving, volumes),
+                Some(Err(failure)) => fail(after_failure, &failure),
+                None => (),
+            },
             RestoreStep::Moving | RestoreStep::Returning
                 if have_stopped && self.run(pass, &tasks(pass, record)) =>
             {
@@ -303,6 +264,44 @@ impl Progress {
                 }));
         }
         next
+    }
+
+    /// The claims whose data is set aside, or why old data cannot come back. `None` while Jobs look for that data.
+    ///
+    /// The record of old data is no proof that it exists. For example, it may come from a copy of the Secret that was
+    /// made before the data was deleted. The members would then start empty.
+    fn volumes_to_move(
+        &mut self,
+        pass: &Pass<'_>,
+        record: &RestoreRecord,
+    ) -> Option<Result<Vec<String>, String>> {
+        let (mongodb, observed) = (pass.mongodb, pass.observed);
+        let mut volumes = mongodb.claims_of_restore(observed).unwrap_or_default();
+        volumes.retain(|claim| files::is_usable(claim, observed));
+        let Some((data, uid)) = mongodb
+            .brought_back(record)
+            .zip(record.brings_back.as_ref())
+        else {
+            return Some(Ok(volumes));
+        };
+        let searched = volumes.iter().filter(|claim| data.volumes.contains(claim));
+        let tasks = Tasks {
+            mongodb,
+            list: searched
+                .map(|claim| (claim.clone(), VolumeTask::Find(uid.clone())))
+                .collect(),
+            uid: &record.uid,
+            observed,
+        };
+        self.run(pass, &tasks);
+        Some(
+            match files::lost_claim(data, mongodb, &tasks.succeeded()?) {
+                Some(claim) => Err(format!(
+                    "the claim {claim} was deleted, or no longer has its part of the old data"
+                )),
+                None => Ok(volumes),
+            },
+        )
     }
 
     /// Starts the Job when the empty database is complete, and returns its outcome.
@@ -431,7 +430,7 @@ fn job_name(pass: &Pass<'_>, record: &RestoreRecord) -> ObjectName {
 }
 
 /// The pods of members and routers.
-fn nodes(observed: &Observed) -> impl Iterator<Item = &Pod> {
+pub(super) fn nodes(observed: &Observed) -> impl Iterator<Item = &Pod> {
     observed
         .pods
         .iter()

@@ -39,7 +39,7 @@ pub(super) fn advance(view: &View<'_>) -> (Option<RestoreRecord>, Option<CatchUp
         return (Some(step(view, running)), None);
     }
     let Some((restore, mut record)) = restores::next(last.as_ref(), pass.observed) else {
-        return (last.clone(), None);
+        return (last.clone().map(|record| corrected(view, record)), None);
     };
     record.node = pass.node_of_undo(restore).unwrap_or(view.last_primary());
     let wait = catch_up::progress(view, &record);
@@ -57,6 +57,16 @@ pub(super) fn advance(view: &View<'_>) -> (Option<RestoreRecord>, Option<CatchUp
         }
         Some(false) | None => (last.clone(), wait),
     }
+}
+
+/// A Restore that was deleted counts as failed. But its Job may have exchanged the data a moment before, and have been
+/// deleted before it could say so. The data then shows that it comes from this Restore.
+fn corrected(view: &View<'_>, mut record: RestoreRecord) -> RestoreRecord {
+    if record.failure.is_some() && has_run(view, &record.name) == Some(true) {
+        let result = "the Restore did not end, but the data comes from it";
+        (record.failure, record.result) = (None, Some(result.to_owned()));
+    }
+    record
 }
 
 /// Whether an undo waits until the status names the node with its old data, as after the loss of all records.

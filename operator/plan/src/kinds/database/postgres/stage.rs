@@ -6,7 +6,7 @@ use orlop_crds::{
 };
 
 use super::{pass::Pass, patroni};
-use crate::kinds::database::backup::restores;
+use crate::kinds::database::lasting_records;
 
 /// What the recorded step allows.
 #[derive(Clone, Copy, Debug)]
@@ -42,9 +42,9 @@ impl<'a> Stage<'a> {
             }
             Some((record, RestoreStep::Stopping | RestoreStep::Starting)) => Self::Alone(record),
             Some((_, RestoreStep::Ended)) | None => {
-                let is_new = recorded.primary.is_none() && !pass.is_ready(0);
-                let awaited = restores::awaited(pass.observed).filter(|_| is_new);
-                awaited.map_or(Self::Serving, Self::Held)
+                lasting_records::awaited_restore(&pass.names().keys(), recorded, pass.observed)
+                    .filter(|_| !pass.is_ready(0))
+                    .map_or(Self::Serving, Self::Held)
             }
         }
     }
