@@ -297,7 +297,9 @@ impl Progress {
         Some(
             match files::lost_claim(data, mongodb, &tasks.succeeded()?) {
                 Some(claim) => Err(format!(
-                    "the claim {claim} was deleted, or no longer has its part of the old data"
+                    "the claim {claim} was deleted, or no longer has its part of the old data; if that part is \
+                     gone for good, confirm the Restore '{}', which removes the rest and its record",
+                    data.restore
                 )),
                 None => Ok(volumes),
             },
