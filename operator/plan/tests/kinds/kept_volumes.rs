@@ -120,6 +120,19 @@ fn no_node_starts_until_each_has_reported_and_one_has_everything() {
 }
 
 #[test]
+fn a_restore_waits_until_the_volumes_are_compared_and_then_gets_the_newest_one() {
+    let mut nodes = kept(1);
+    for claim in &mut nodes.simulation.claims {
+        claim["status"] = json!({"phase": "Bound"});
+    }
+    nodes.add_restore(&json!("Accepted"));
+    assert_eq!(nodes.settle(), [""; 0]);
+    first_after(&mut nodes, &[Content::Empty, data(&[(1, 10)], false)]);
+    let record = nodes.simulation.tier.status.unwrap().restore;
+    assert_eq!(record.unwrap().node, 1);
+}
+
+#[test]
 fn a_choice_of_a_node_that_has_no_volume_starts_nothing() {
     let mut nodes = kept(1);
     nodes.annotate("sync", FIRST_NODE, Some("hold-pg2-0".to_owned()));

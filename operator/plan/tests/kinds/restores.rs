@@ -27,7 +27,7 @@ impl Tier for Restore {
 }
 
 impl Nodes {
-    fn add_restore(&mut self, phase: &Value) {
+    pub(crate) fn add_restore(&mut self, phase: &Value) {
         let recovery = json!({"backup": "20261122-000000F", "timeline": 1, "lastTimeline": 1});
         let route = json!({"server": "server", "secretName": "keys", "recovery": recovery});
         let restore = json!({

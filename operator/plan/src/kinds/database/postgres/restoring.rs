@@ -18,7 +18,7 @@ use orlop_crds::{
 };
 use serde_json::json;
 
-use super::{Names, catch_up, pass::Pass, runner, status::View};
+use super::{Names, catch_up, first_node::FirstNode, pass::Pass, runner, status::View};
 use crate::{
     Action, Kind, Object, ObjectName,
     kinds::database::{
@@ -114,9 +114,15 @@ fn step(view: &View<'_>, record: &RestoreRecord) -> RestoreRecord {
 }
 
 /// Whether the data comes from this Restore, which the data itself records. `None` until a ready primary has
-/// answered. A primary that cannot answer must not block a restore.
+/// answered. A primary that cannot answer must not block a restore, and the Job asks its volume again.
+///
+/// It is also `None` while a database that was applied again compares its volumes. The Job would otherwise get the volume
+/// of node 0, which may be far behind, and that node would lead afterwards.
 fn has_run(view: &View<'_>, restore: &str) -> Option<bool> {
     let (pass, primary) = (view.pass, view.last_primary());
+    if pass.postgres.recorded.primary.is_none() && matches!(view.first, FirstNode::Undecided(_)) {
+        return None;
+    }
     if !pass.is_ready(primary) || runner::agent_image(pass).is_none() {
         return Some(false);
     }
