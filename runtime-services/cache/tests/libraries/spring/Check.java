@@ -1,3 +1,5 @@
+import java.time.Instant;
+import java.util.function.BooleanSupplier;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.core.RedisTemplate;
@@ -15,10 +17,10 @@ public class Check {
         factory.afterPropertiesSet();
         var cache = RedisCacheManager.create(factory).getCache("pages");
         // put and clear may return before the server has the change.
-        cache.putIfAbsent("a", "one");
-        check("one".equals(cache.get("a", String.class)), "get");
-        cache.invalidate();
-        check(cache.get("a") == null, "clear");
+        cache.put("a", "one");
+        eventually(() -> "one".equals(cache.get("a", String.class)), "get");
+        cache.clear();
+        eventually(() -> cache.get("a") == null, "clear");
 
         var template = new RedisTemplate<String, Object>();
         template.setConnectionFactory(factory);
@@ -39,6 +41,13 @@ public class Check {
         String id = session.changeSessionId();
         sessions.save(session);
         check(Integer.valueOf(7).equals(sessions.findById(id).getAttribute("user")), "session");
+    }
+
+    static void eventually(BooleanSupplier holds, String what) {
+        var deadline = Instant.now().plusSeconds(10);
+        while (!holds.getAsBoolean()) {
+            check(Instant.now().isBefore(deadline), what);
+        }
     }
 
     static void check(boolean holds, String what) {
