@@ -47,6 +47,11 @@ pub trait CommonStatus {
         let ready = self.condition(ConditionType::Ready);
         ready.is_some_and(|condition| condition.status == "True")
     }
+
+    fn is_stalled(&self) -> bool {
+        let stalled = self.condition(ConditionType::Stalled);
+        stalled.is_some_and(|condition| condition.status == "True")
+    }
 }
 
 /// Declares the status of a kind: the shared fields, then the fields in the braces. The crate that

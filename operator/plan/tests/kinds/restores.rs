@@ -370,6 +370,18 @@ fn a_database_that_is_applied_again_waits_for_a_restore_only_if_it_has_no_data()
 }
 
 #[test]
+fn the_volume_of_a_standby_keeps_a_database_from_waiting_for_a_restore() {
+    let mut nodes = Nodes::new(&json!({"postgres": {"standbys": 1}}));
+    nodes.settle();
+    nodes.add_restore(&json!("Refused"));
+    nodes.simulation.delete_and_apply_again();
+    let metadata = json!({"name": "data-hold-pg1-0", "labels": {"orlop.dev/owner-name": "hold"}});
+    nodes.simulation.claims = vec![json!({"metadata": metadata, "status": {"phase": "Bound"}})];
+    assert_eq!(nodes.settle(), ["start 0, start 1"]);
+    assert_eq!(nodes.simulation.ready().0, Reason::Available);
+}
+
+#[test]
 fn an_undo_from_before_the_database_was_applied_again_waits_for_the_node_with_its_data() {
     let mut nodes = Nodes::new(&json!({"postgres": {}}));
     nodes.add_restore(&json!("Accepted"));

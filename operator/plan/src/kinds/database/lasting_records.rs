@@ -37,6 +37,7 @@ const IS_EMPTY: &str = "orlop.dev/awaits-first-restore";
 /// The Secret of the keys with the copies. It is written before the Jobs and the nodes of the recorded step.
 pub(super) fn add_to(
     mut keys: Secret,
+    tier: &Tier,
     recorded: &DatabaseTierStatus,
     observed: &Observed,
 ) -> Secret {
@@ -44,7 +45,7 @@ pub(super) fn add_to(
     let restore = restore.filter(|record| is_unfinished(record, observed));
     let old_data = Some(&recorded.old_data).filter(|all| !all.is_empty());
     let secret = keys.metadata.name.clone().unwrap_or_default();
-    let is_empty = awaited_restore(&secret, recorded, observed).is_some();
+    let is_empty = awaited_restore(tier, &secret, recorded, observed).is_some();
     for (name, copy) in [
         (RESTORE, json!(restore)),
         (OLD_DATA, json!(old_data)),
@@ -64,27 +65,44 @@ pub(super) fn add_to(
 /// The Restore for which a new database waits. `None` if it has kept data, which it must serve although a
 /// refused Restore from long ago names it, or one that has stayed in Git.
 pub(super) fn awaited_restore<'a>(
+    tier: &Tier,
     keys: &str,
     recorded: &DatabaseTierStatus,
     observed: &'a Observed,
 ) -> Option<&'a Restore> {
+    let restore = restore_before_first_start(recorded, observed)?;
     // A claim without this label is one that a user has prepared for the new database.
     let is_kept = |claim: &PersistentVolumeClaim| {
-        let was_used = metadata::label(&claim.metadata, labels::OWNER_NAME).is_some();
+        let was_used = metadata::label(&claim.metadata, labels::OWNER_NAME) == Some(&tier.name);
         was_used && tier::is_of_node(claim) && tier::may_have_data(claim)
     };
+    // Earlier versions wrote no annotation. For their databases, only this record shows that the volumes are empty.
+    let record = recorded.restore.as_ref();
+    let has_failed = record.is_some_and(|record| record.failure.is_some());
     let is_empty = stored(keys, IS_EMPTY, observed) == Some("true")
-        || recorded
-            .restore
-            .as_ref()
-            .is_some_and(|record| record.failure.is_some())
+        || has_failed
         || !observed.claims.iter().any(is_kept);
-    restores::awaited(observed).filter(|_| recorded.primary.is_none() && is_empty)
+    is_empty.then_some(restore)
 }
 
-/// The claim that [`awaited_restore`] needs to know. With both engines, the first node has the name of its database.
-pub(super) fn claim_to_read(tier: &Tier, observed: &Observed) -> Option<ObjectName> {
-    restores::awaited(observed).map(|_| Volumes::claim_of(&format!("{}-0", tier.name)))
+/// The claims that [`awaited_restore`] needs to know. `pods` are all that can have data, because any one of them may
+/// have the only volume that is left.
+pub(super) fn claims_to_read(
+    pods: impl Iterator<Item = String>,
+    recorded: &DatabaseTierStatus,
+    observed: &Observed,
+) -> Vec<ObjectName> {
+    if restore_before_first_start(recorded, observed).is_none() {
+        return Vec::new();
+    }
+    pods.map(|pod| Volumes::claim_of(&pod)).collect()
+}
+
+fn restore_before_first_start<'a>(
+    recorded: &DatabaseTierStatus,
+    observed: &'a Observed,
+) -> Option<&'a Restore> {
+    restores::awaited(observed).filter(|_| recorded.primary.is_none())
 }
 
 fn stored<'a>(keys: &str, annotation: &str, observed: &'a Observed) -> Option<&'a str> {

@@ -12,6 +12,8 @@ pub mod mongodb;
 pub(crate) mod postgres;
 mod validate;
 
+use std::collections::BTreeSet;
+
 use jiff::Timestamp;
 use orlop_crds::{
     BindingReference, DatabaseTier, DatabaseTierStatus, RootCause, environment::Rules,
@@ -62,8 +64,9 @@ impl Reconcile for DatabaseTier {
         let binding = BindingReference::of(&tier.name).name;
         let secrets = [binding, bindings::variables_secret(&tier.name), credentials];
         let mut names = [ObjectName::secrets(secrets), of_engine].concat();
-        let claim = lasting_records::claim_to_read(tier, observed);
-        names.extend(claim.filter(|claim| !names.contains(claim)));
+        // A claim can be needed for several reasons, and is read once.
+        let mut seen = BTreeSet::new();
+        names.retain(|name| seen.insert(name.clone()));
         names
     }
 

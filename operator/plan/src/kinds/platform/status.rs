@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
-use orlop_crds::{AppPlatformStatus, ConditionType, Reason, app_platform::ComponentStatus};
+use orlop_crds::{AppPlatformStatus, Reason, app_platform::ComponentStatus};
 
 use super::{component, jobs::Jobs, validate::ValidatedPlatform};
 use crate::{
@@ -112,8 +112,7 @@ pub(super) fn deadline(
         Kind::parse(&worst.kind)?,
         &platform.application.object_name(&worst.name),
     )?;
-    let stalled = child.status()?.condition(ConditionType::Stalled);
-    Some(if stalled.is_some_and(|stalled| stalled.status == "True") {
+    Some(if child.status()?.is_stalled() {
         SignedDuration::ZERO
     } else {
         SignedDuration::MAX

@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 
 use orlop_crds::{Reason, database_tier::RestoreStep};
-use orlop_plan::{Object, mongodb::Part};
+use orlop_plan::{
+    Kind, Object,
+    mongodb::{Part, pod_name},
+};
 use serde_json::json;
 
 use super::{restores::Restores, shards::Shards};
@@ -152,6 +155,28 @@ fn an_undo_changes_nothing_if_the_volumes_lack_the_old_data_of_its_record() {
     let failure = model.status().restore.unwrap().failure.unwrap();
     assert!(failure.contains("data-hold-0"), "{failure}");
     model.serves(true);
+}
+
+#[test]
+fn the_volume_of_any_member_keeps_a_database_from_waiting_for_a_restore() {
+    // The first member of a database `hold-mongo2` would have the same claim as the third one of `hold`.
+    for (owner, is_started) in [("hold", true), ("hold-mongo2", false)] {
+        let mut model = Restores::of(Shards::plain());
+        model.add("seed", None, &json!({}));
+        let simulation = &mut model.all.simulation;
+        simulation.observed.restores[0].status = None;
+        simulation.delete_and_apply_again();
+        let name = format!("data-{}", pod_name("hold", Part::Shard(0), 2));
+        let metadata = json!({"name": name, "labels": {"orlop.dev/owner-name": owner}});
+        simulation.claims = vec![json!({"metadata": metadata, "status": {"phase": "Bound"}})];
+        // The first pass reads all claims for another reason, so the later ones matter.
+        for _ in 0..3 {
+            simulation.pass();
+            let first = simulation.child(Kind::StatefulSet, "hold");
+            let runs = first.is_some_and(|set| set["spec"]["replicas"] == 1);
+            assert_eq!(runs, is_started, "{owner}");
+        }
+    }
 }
 
 #[test]

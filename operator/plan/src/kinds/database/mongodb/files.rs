@@ -136,27 +136,18 @@ impl Tasks<'_> {
 
     /// Why one of the Jobs has failed or cannot start.
     pub(super) fn cause(&self, now: Timestamp) -> Option<RootCause> {
-        let mut jobs = self
-            .list
-            .iter()
-            .filter_map(|entry| Some((self.observed.job(&self.name(entry))?, &entry.1)));
         let component = &self.mongodb.nodes.tier.component;
-        jobs.find_map(
-            |(job, task)| match (restores::outcome(job, self.observed), task) {
-                (None, _) => blocked(job, component, self.observed, now),
-                (Some(Ok(_)), _) | (_, VolumeTask::Find(_)) => None,
-                (Some(Err(failure)), _) => {
-                    let message = format!("the files on a volume cannot be moved: {failure}");
-                    Some(
-                        Cause::new(Reason::RestoreFailed, message)
-                            .at(component, &job::name(job))
-                            .with_fix(Fix::outside(
-                                "correct the cause and delete the Job, which then runs again",
-                            )),
-                    )
-                }
-            },
-        )
+        self.list.iter().find_map(|entry @ (_, task)| {
+            let job = self.observed.job(&self.name(entry))?;
+            let Some(outcome) = restores::outcome(job, self.observed) else {
+                return blocked(job, component, self.observed, now);
+            };
+            let failure = outcome.err().filter(|_| !answers_by_failure(task))?;
+            let message = format!("the files on a volume cannot be moved: {failure}");
+            let fix = Fix::outside("correct the cause and delete the Job, which then runs again");
+            let cause = Cause::new(Reason::RestoreFailed, message).at(component, &job::name(job));
+            Some(cause.with_fix(fix))
+        })
     }
 
     fn name(&self, task: &(String, VolumeTask)) -> String {
@@ -178,8 +169,7 @@ impl Tasks<'_> {
         let pod = Agent::MongoDb.run(pod, "volume", &json!(task));
         let mut template = pod.pod(&nodes.tier, agent::volume(Some(claim.clone())));
         agent::add_label(&mut template, labels::ROLE, ROLE);
-        // A search answers by its failure, and the database is stopped meanwhile.
-        let attempts = if matches!(task, VolumeTask::Find(_)) {
+        let attempts = if answers_by_failure(task) {
             1
         } else {
             ATTEMPTS
@@ -190,6 +180,11 @@ impl Tasks<'_> {
             status: None,
         }
     }
+}
+
+/// Whether a failure of the task is an answer. It is then neither reported nor repeated, since the database is stopped meanwhile.
+const fn answers_by_failure(task: &VolumeTask) -> bool {
+    matches!(task, VolumeTask::Find(_))
 }
 
 /// Why the pod of a Job cannot start without help.

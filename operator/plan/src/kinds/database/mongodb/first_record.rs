@@ -1,7 +1,7 @@
 //! Whether an accepted Restore of a MongoDB begins, waits, or ends at once. `restoring.rs` has its steps.
 
 use orlop_crds::{
-    CommonStatus as _, ConditionType,
+    CommonStatus as _,
     database_tier::{OldData, RestoreRecord, RestoreStep},
 };
 
@@ -45,8 +45,8 @@ pub(super) fn first_record(
 
 /// Whether the data comes from this Restore, which the data itself records. `None` while the answer is awaited.
 ///
-/// If it `is_in_doubt`, the Restore waits for a primary. Otherwise one that has stayed in Git would replace all later
-/// changes when it is applied again with its database. Members that have run and got no primary do not block it.
+/// If it `is_in_doubt`, the Restore waits for a primary. Without this wait, a Restore that has stayed in Git would replace
+/// all later changes when it is applied again with its database. The wait ends if the members run and get no primary.
 fn comes_from(pass: &Pass<'_>, restore: &str, is_in_doubt: bool) -> Option<bool> {
     let is_ready = nodes(pass.observed).any(pod_status::is_ready);
     let group = pass.set(Part::Shard(0)).and_then(|set| set.group);
@@ -58,8 +58,7 @@ fn comes_from(pass: &Pass<'_>, restore: &str, is_in_doubt: bool) -> Option<bool>
                 .contains(&restores::key(pass.tier(), restore)),
         );
     }
-    let stalled = pass.mongodb.recorded.condition(ConditionType::Stalled);
-    let have_failed = stalled.is_some_and(|stalled| stalled.status == "True")
+    let have_failed = pass.mongodb.recorded.is_stalled()
         && (is_ready || nodes(pass.observed).any(|pod| pod_status::last_end(pod).is_some()));
     let waits = (is_in_doubt && !have_failed) || (is_ready && group.is_none());
     (!waits).then_some(false)

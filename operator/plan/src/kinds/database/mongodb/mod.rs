@@ -37,6 +37,7 @@ use super::{
     agent::Agent,
     backup::{Backups, server},
     keys::Keys,
+    lasting_records,
 };
 pub use crate::protocols::mongodb::{
     Address, Cluster, Command, Failure, Members, Node, Part, Primary as PrimaryView, Reading, Role,
@@ -108,8 +109,14 @@ impl ValidatedMongoDb {
                 .iter()
                 .map(|it| ObjectName::new(Kind::PersistentVolumeClaim, it))
                 .collect(),
-            None => shards.flat_map(|it| it.claims(observed)).collect(),
+            None => shards.clone().flat_map(|it| it.claims(observed)).collect(),
         };
+        let pods = shards.flat_map(|shard| (0..NODES_MAX).map(move |index| shard.pod_name(index)));
+        claims.extend(lasting_records::claims_to_read(
+            pods,
+            &self.recorded,
+            observed,
+        ));
         claims.extend(self.backups(observed).and_then(Backups::claim_name));
         claims
     }

@@ -142,6 +142,7 @@ fn before_nodes(pass: &Pass<'_>, status: &mut DatabaseTierStatus) -> Desired {
         pass.credentials.auth(tier).into(),
         lasting_records::add_to(
             pass.keys.secret(tier),
+            tier,
             &pass.mongodb.recorded,
             pass.observed,
         )

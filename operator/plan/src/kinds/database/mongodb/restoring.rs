@@ -61,7 +61,7 @@ impl<'a> Stage<'a> {
             return Self::Restoring(record);
         }
         let keys = keys_name(&mongodb.nodes.tier.name);
-        lasting_records::awaited_restore(&keys, &mongodb.recorded, observed)
+        lasting_records::awaited_restore(&mongodb.nodes.tier, &keys, &mongodb.recorded, observed)
             .filter(|_| !nodes(observed).any(pod_status::is_ready))
             .map_or(Self::Serving, Self::Held)
     }

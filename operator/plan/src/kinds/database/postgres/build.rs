@@ -82,7 +82,8 @@ impl<'a> Builder<'a> {
         if !start.has_agent {
             objects.push(entry_point::statements(tier, &self.credentials, start.rendering).into());
         }
-        let keys = lasting_records::add_to(self.keys.secret(tier), &postgres.recorded, observed);
+        let keys =
+            lasting_records::add_to(self.keys.secret(tier), tier, &postgres.recorded, observed);
         objects.extend([keys.into(), config.into()]);
         objects.extend(self.services(start).map(Object::from));
         objects

@@ -35,6 +35,7 @@ pub(super) use self::{
 use super::{
     backup::{Backups, server},
     keys::Keys,
+    lasting_records,
 };
 use crate::{AgentsSource, Needs, ObjectName, Sources, kube::pod_status};
 
@@ -51,6 +52,12 @@ pub(super) fn unwatched(pass: Pass<'_>) -> Vec<ObjectName> {
     let pods = nodes.map(|node| pass.names().pod(node));
     all.extend(pass.postgres.volumes.claims(pods, pass.observed));
     all.extend(first_node::claims(pass));
+    let possible = Names::indices().map(|node| pass.names().pod(node));
+    all.extend(lasting_records::claims_to_read(
+        possible,
+        &pass.postgres.recorded,
+        pass.observed,
+    ));
     all.extend(restoring::claim(pass));
     all.extend(pass.backups().and_then(Backups::claim_name));
     all

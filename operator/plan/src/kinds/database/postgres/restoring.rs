@@ -39,7 +39,10 @@ pub(super) fn advance(view: &View<'_>) -> (Option<RestoreRecord>, Option<CatchUp
         return (Some(step(view, running)), None);
     }
     let Some((restore, mut record)) = restores::next(last.as_ref(), pass.observed) else {
-        return (last.clone().map(|record| corrected(view, record)), None);
+        let last = last
+            .clone()
+            .map(|record| without_false_failure(view, record));
+        return (last, None);
     };
     record.node = pass.node_of_undo(restore).unwrap_or(view.last_primary());
     let wait = catch_up::progress(view, &record);
@@ -61,7 +64,7 @@ pub(super) fn advance(view: &View<'_>) -> (Option<RestoreRecord>, Option<CatchUp
 
 /// A Restore that was deleted counts as failed. But its Job may have exchanged the data a moment before, and have been
 /// deleted before it could say so. The data then shows that it comes from this Restore.
-fn corrected(view: &View<'_>, mut record: RestoreRecord) -> RestoreRecord {
+fn without_false_failure(view: &View<'_>, mut record: RestoreRecord) -> RestoreRecord {
     if record.failure.is_some() && has_run(view, &record.name) == Some(true) {
         let result = "the Restore did not end, but the data comes from it";
         (record.failure, record.result) = (None, Some(result.to_owned()));

@@ -42,7 +42,8 @@ impl<'a> Stage<'a> {
             }
             Some((record, RestoreStep::Stopping | RestoreStep::Starting)) => Self::Alone(record),
             Some((_, RestoreStep::Ended)) | None => {
-                lasting_records::awaited_restore(&pass.names().keys(), recorded, pass.observed)
+                let keys = pass.names().keys();
+                lasting_records::awaited_restore(pass.tier, &keys, recorded, pass.observed)
                     .filter(|_| !pass.is_ready(0))
                     .map_or(Self::Serving, Self::Held)
             }
