@@ -4,8 +4,13 @@
 //! itself still accepts files for some seconds. So the node remembers the address of the server's pod.
 //! pgBackRest cannot use an address, because it compares the host with the certificate. That certificate
 //! is also valid for `localhost`, from where the agent forwards the connections.
+//!
+//! A push that PostgreSQL has begun just before the signal still tries the Service, and blocks all later ones until
+//! the server has ended. So the agent itself sends the files that are left waiting, also while PostgreSQL stops.
 
 use std::{
+    collections::BTreeSet,
+    future::pending,
     net::{IpAddr, Ipv4Addr},
     sync::atomic::Ordering,
     time::Duration,
@@ -32,6 +37,8 @@ const STEP_MAX: Duration = Duration::from_secs(8);
 /// A primary that has lost its lock must stop soon.
 const CLOSE_MAX: Duration = Duration::from_secs(2);
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
+/// PostgreSQL gets this time to archive a file by itself. The rest of the server's wait is for the agent.
+const OWN_PUSH_MAX: Duration = Duration::from_secs(2);
 
 pub(super) async fn remember_server(node: &Node) -> ! {
     loop {
@@ -79,10 +86,28 @@ pub(crate) async fn close_for_patroni() -> Result<()> {
     timeout(CLOSE_MAX, closing).await?
 }
 
-/// Sends the files that a primary has left when it ended.
-pub(super) async fn send_remaining(node: &Node) -> Result<()> {
+/// Sends the files that PostgreSQL does not archive in time while it stops. Each one is added to `sent`.
+pub(super) async fn send_overdue(node: &Node, sent: &mut BTreeSet<String>) -> ! {
+    let sending = async {
+        loop {
+            sleep(RETRY_PAUSE).await;
+            if archive::waiting(node)?.age > OWN_PUSH_MAX {
+                send_remaining(node, sent).await?;
+            }
+        }
+    };
+    let Err(error): Result<!> = sending.await;
+    tracing::warn!(
+        error = format!("{error:#}"),
+        "failed to archive the log during the shutdown"
+    );
+    pending().await
+}
+
+/// Sends the waiting files that are not among the `sent` ones, and adds them.
+pub(super) async fn send_remaining(node: &Node, sent: &mut BTreeSet<String>) -> Result<()> {
     let mut names = archive::waiting_names(node)?;
-    names.retain(|name| !name.ends_with(archive::PARTIAL));
+    names.retain(|name| !name.ends_with(archive::PARTIAL) && !sent.contains(name));
     if names.is_empty() || node.backup_address.borrow().is_none() {
         return Ok(());
     }
@@ -96,6 +121,7 @@ pub(super) async fn send_remaining(node: &Node) -> Result<()> {
             }
             sleep(RETRY_PAUSE).await;
         }
+        sent.insert(name);
     }
     Ok(())
 }

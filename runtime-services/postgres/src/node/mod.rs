@@ -12,6 +12,7 @@ mod settings;
 mod setup;
 
 use std::{
+    collections::BTreeSet,
     future::pending,
     net::IpAddr,
     sync::{Arc, atomic::AtomicBool},
@@ -166,11 +167,16 @@ async fn run_once(node: &Node, stop: &CancellationToken) -> Result<()> {
     if let Some(log) = server.stderr.take() {
         tokio::spawn(patroni::copy_log(log, node.replay_failed_at.clone()));
     }
-    let ended = match stop.run_until_cancelled(server.wait()).await {
-        Some(status) => Err(anyhow!("the server has ended with {}", status?)),
-        None => shut_down(node, &mut server, signal).await,
+    let mut sent = BTreeSet::new();
+    let ended = if let Some(status) = stop.run_until_cancelled(server.wait()).await {
+        Err(anyhow!("the server has ended with {}", status?))
+    } else {
+        tokio::select! {
+            ended = shut_down(node, &mut server, signal) => ended,
+            never = last_log::send_overdue(node, &mut sent) => match never {},
+        }
     };
-    if let Err(error) = last_log::send_remaining(node).await {
+    if let Err(error) = last_log::send_remaining(node, &mut sent).await {
         tracing::warn!(
             error = format!("{error:#}"),
             "failed to archive the last files of the log"

@@ -3,10 +3,10 @@
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
-use orlop_contract::postgres::{DATA_DIR, STANDBY};
+use orlop_contract::postgres::{DATA_DIR, SOCKET_DIR, STANDBY};
 use orlop_crds::{CommonStatus as _, ConditionType, restore::RestorePhase::Succeeded};
 use orlop_suites::{
-    WAIT_MAX,
+    TestNamespace, WAIT_MAX,
     database::{
         Database,
         small::{FILL, backup, manifest, start},
@@ -144,17 +144,32 @@ async fn the_last_writes_of_a_deleted_database_reach_the_store() -> Result<()> {
         };
         let (database, ledger) = start(namespace, &deleted(0)?).await?;
         // Argo CD deletes in the foreground.
-        for (cascade, standbys) in [("background", 1), ("foreground", 0)] {
+        for (name, cascade, standbys) in [
+            ("single", "background", 1),
+            ("with-standby", "foreground", 0),
+            ("stuck", "background", 0),
+        ] {
             database.reports_protection("Available", "").await?;
+            if name == "stuck" {
+                stop_archiver(namespace).await?;
+            }
             ledger.write_some(&database.access("uri").await?).await?;
             database.delete_with_volumes(cascade).await?;
-            database.request_restore(cascade, json!({})).await?;
+            database.request_restore(name, json!({})).await?;
             namespace.start(&deleted(standbys)?).await?;
             ledger.verify(&database.access("uri").await?).await?;
         }
         Ok(())
     })
     .await
+}
+
+/// PostgreSQL then archives nothing, as when its last push has begun just after the Service of the server was deleted.
+async fn stop_archiver(namespace: &TestNamespace) -> Result<()> {
+    let query = "select pid from pg_stat_activity where backend_type = 'archiver'";
+    let script = format!(r#"kill -STOP "$(psql -h {SOCKET_DIR} -U postgres -Atc "{query}")""#);
+    let stop = ["sh", "-c", &script];
+    namespace.exec("database-0", &stop).await.map(drop)
 }
 
 async fn lose_volumes(database: &Database, pods: &[&str]) -> Result<()> {
