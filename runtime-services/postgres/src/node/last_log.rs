@@ -6,7 +6,7 @@
 //! is also valid for `localhost`, from where the agent forwards the connections.
 //!
 //! A push that PostgreSQL has begun just before the signal still tries the Service, and blocks all later ones until
-//! the server has ended. So the agent itself sends the files that are left waiting, also while PostgreSQL stops.
+//! the backup server has ended. So the agent itself sends the files that are left waiting, also while PostgreSQL stops.
 
 use std::{
     collections::BTreeSet,
@@ -37,7 +37,7 @@ const STEP_MAX: Duration = Duration::from_secs(8);
 /// A primary that has lost its lock must stop soon.
 const CLOSE_MAX: Duration = Duration::from_secs(2);
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
-/// PostgreSQL gets this time to archive a file by itself. The rest of the server's wait is for the agent.
+/// PostgreSQL gets this time to archive a file by itself. Then the agent sends it, while the backup server still waits.
 const OWN_PUSH_MAX: Duration = Duration::from_secs(2);
 
 pub(super) async fn remember_server(node: &Node) -> ! {

@@ -71,7 +71,8 @@ pub(super) fn awaited_restore<'a>(
     observed: &'a Observed,
 ) -> Option<&'a Restore> {
     let restore = restore_before_first_start(recorded, observed)?;
-    // A claim without this label is one that a user has prepared for the new database.
+    // A claim without this label is one that a user has prepared for the new database. With another name in the label,
+    // it belongs to another database: the first node of `db-pg1` has the same claim as node 1 of `db`.
     let is_kept = |claim: &PersistentVolumeClaim| {
         let was_used = metadata::label(&claim.metadata, labels::OWNER_NAME) == Some(&tier.name);
         was_used && tier::is_of_node(claim) && tier::may_have_data(claim)

@@ -12,8 +12,6 @@ pub mod mongodb;
 pub(crate) mod postgres;
 mod validate;
 
-use std::collections::BTreeSet;
-
 use jiff::Timestamp;
 use orlop_crds::{
     BindingReference, DatabaseTier, DatabaseTierStatus, RootCause, environment::Rules,
@@ -63,11 +61,7 @@ impl Reconcile for DatabaseTier {
         };
         let binding = BindingReference::of(&tier.name).name;
         let secrets = [binding, bindings::variables_secret(&tier.name), credentials];
-        let mut names = [ObjectName::secrets(secrets), of_engine].concat();
-        // A claim can be needed for several reasons, and is read once.
-        let mut seen = BTreeSet::new();
-        names.retain(|name| seen.insert(name.clone()));
-        names
+        [ObjectName::secrets(secrets), of_engine].concat()
     }
 
     fn needs(database: &ValidatedDatabase, observed: &Observed) -> Needs {
