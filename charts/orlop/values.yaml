@@ -44,6 +44,9 @@ operator:
   # -- Reconcile Environments. It needs further rights in the whole cluster, so it has no effect with
   # `watchNamespaces`.
   environments: true
+  # -- Further operators, as `{name: NAME}` with optional `resources`. Each has the namespaces whose label
+  # `orlop.dev/operator` is its name, and the main operator has all others. Not with `watchNamespaces`.
+  additional: []
   # -- DNS domain of the cluster.
   clusterDomain: cluster.local
   # -- `fixed`: data services run as user 65532. `assigned`: the cluster gives each pod its user.

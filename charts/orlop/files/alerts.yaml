@@ -6,7 +6,7 @@
 
 - alert: OrlopOperatorDown
   expr: |-
-    absent(leader_election_master_status{${operator}, namespace="${operatorNamespace}"} == 1)
+    ${noLeader}
   for: ${forSeconds}s
   labels: {severity: critical, namespace: "${operatorNamespace}"}
   annotations:
@@ -16,7 +16,7 @@
 # The other half is room for the peak after a restart, and for growth until somebody has reacted.
 - alert: OrlopOperatorMemoryHigh
   expr: |-
-    max by (namespace) (
+    max by (namespace, job) (
       process_resident_memory_bytes{${operator}, namespace="${operatorNamespace}"}
       / orlop_memory_limit_bytes{${operator}, namespace="${operatorNamespace}"}
     ) > 0.5

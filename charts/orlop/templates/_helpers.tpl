@@ -10,9 +10,50 @@
 {{ include "orlop.fullname" . }}-operator
 {{- end -}}
 
-{{/* Also the label `job` of the operator's metrics. */}}
-{{- define "orlop.metricsService" -}}
-{{ include "orlop.operator" . }}-metrics
+{{/*
+The main operator and the additional ones, as a list in JSON. `name` is that of the Deployment, and `job`
+that of the Service and the label of the metrics. The selector of a Deployment cannot change, so the
+pods differ in a label that it has always had: `instance`.
+*/}}
+{{- define "orlop.operators" -}}
+{{- $main := include "orlop.operator" . }}
+{{- $all := list }}
+{{- $names := list }}
+{{- range .Values.operator.additional }}
+{{- if $.Values.operator.watchNamespaces }}
+{{- fail "operator.additional divides the whole cluster; remove it or operator.watchNamespaces" }}
+{{- else if has .name $names }}
+{{- fail (printf "operator.additional has the name %s twice" .name) }}
+{{- else if gt (len (printf "%s-%s-metrics" $main .name)) 63 }}
+{{- fail (printf "operator.additional: the Service %s-%s-metrics would have more than 63 characters; choose a shorter name" $main .name) }}
+{{- end }}
+{{- $names = append $names .name }}
+{{- $all = append $all (dict
+  "name" (printf "%s-%s" $main .name)
+  "job" (printf "%s-%s-metrics" $main .name)
+  "instance" (printf "%s.%s" $.Release.Name .name)
+  "lease" (printf "%s-%s" $.Values.operator.leaseName .name)
+  "share" (list (print "--operator-name=" .name))
+  "resources" (mergeOverwrite (deepCopy ($.Values.resources | default dict)) (.resources | default dict))) }}
+{{- end }}
+{{- $share := list }}
+{{- range $names }}
+{{- $share = append $share (print "--additional-operator=" .) }}
+{{- end }}
+{{- prepend $all (dict
+  "name" $main
+  "job" (print $main "-metrics")
+  "instance" .Release.Name
+  "lease" .Values.operator.leaseName
+  "share" $share
+  "resources" .Values.resources) | toJson }}
+{{- end -}}
+
+{{/* The value of `field` for each operator, with `separator` between them. */}}
+{{- define "orlop.ofOperators" -}}
+{{- range $index, $operator := include "orlop.operators" .root | fromJsonArray }}
+{{- if $index }}{{ $.separator }}{{ end }}{{ get $operator $.field }}
+{{- end }}
 {{- end -}}
 
 {{/* `helm upgrade --reuse-values` ignores the defaults that a newer chart has added. */}}
@@ -24,13 +65,18 @@ metrics.{{ . }} is missing; set it, or upgrade with --reset-then-reuse-values in
 {{ .Values.serviceAccount.name | default (include "orlop.operator" .) }}
 {{- end -}}
 
+{{/* The argument is the name of the release, or the `instance` of an operator. */}}
 {{- define "orlop.selector" -}}
 app.kubernetes.io/name: orlop-operator
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ . }}
 {{- end -}}
 
 {{- define "orlop.labels" -}}
-{{ include "orlop.selector" . }}
+{{ include "orlop.selector" .Release.Name }}
+{{ include "orlop.origin" . }}
+{{- end -}}
+
+{{- define "orlop.origin" -}}
 app.kubernetes.io/part-of: orlop
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}

@@ -1,14 +1,17 @@
+{{- range $operator := include "orlop.operators" . | fromJsonArray }}
+{{- with $ }}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ include "orlop.operator" . }}
+  name: {{ $operator.name }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "orlop.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
   revisionHistoryLimit: 3
   selector:
-    matchLabels: {{- include "orlop.selector" . | nindent 6 }}
+    matchLabels: {{- include "orlop.selector" $operator.instance | nindent 6 }}
   strategy:
     rollingUpdate:
       maxSurge: 1
@@ -16,7 +19,8 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "orlop.labels" . | nindent 8 }}
+        {{- include "orlop.selector" $operator.instance | nindent 8 }}
+        {{- include "orlop.origin" . | nindent 8 }}
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -56,13 +60,16 @@ spec:
         image: {{ include "orlop.image" (dict "images" .Values.images "name" "operator") }}
         imagePullPolicy: {{ .Values.images.pullPolicy }}
         args:
-        - --lease-name={{ .Values.operator.leaseName }}
+        - --lease-name={{ $operator.lease }}
         - --concurrency={{ .Values.operator.concurrency }}
         - --cluster-domain={{ .Values.operator.clusterDomain }}
         - --log-format={{ .Values.operator.log.format }}
         - --log-filter={{ .Values.operator.log.filter }}
         {{- range .Values.operator.watchNamespaces }}
         - --watch-namespace={{ . }}
+        {{- end }}
+        {{- range $operator.share }}
+        - {{ . }}
         {{- end }}
         {{- if include "orlop.hasEnvironments" . }}
         - --environments
@@ -119,7 +126,7 @@ spec:
           initialDelaySeconds: 10
           periodSeconds: 10
           failureThreshold: 6
-        resources: {{- toYaml .Values.resources | nindent 10 }}
+        resources: {{- toYaml $operator.resources | nindent 10 }}
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
@@ -132,7 +139,7 @@ spec:
         maxSkew: 1
         whenUnsatisfiable: ScheduleAnyway
         labelSelector:
-          matchLabels: {{- include "orlop.selector" $ | nindent 12 }}
+          matchLabels: {{- include "orlop.selector" $operator.instance | nindent 12 }}
       {{- end }}
       {{- end }}
       {{- with .Values.nodeSelector }}
@@ -144,3 +151,5 @@ spec:
       {{- with .Values.affinity }}
       affinity: {{- toYaml . | nindent 8 }}
       {{- end }}
+{{- end }}
+{{- end }}

@@ -1,5 +1,5 @@
 {{- if include "orlop.hasEnvironments" . }}
-# The roles of an Environment. The operator binds them in its namespaces. Only one operator can watch the
+# The roles of an Environment. The operator binds them in its namespaces. Only one release can watch the
 # whole cluster, so their names are fixed.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -1,13 +1,16 @@
 {{- if .Values.networkPolicy.enabled }}
+{{- range $operator := include "orlop.operators" . | fromJsonArray }}
+{{- with $ }}
+---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "orlop.operator" . }}
+  name: {{ $operator.name }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "orlop.labels" . | nindent 4 }}
 spec:
   podSelector:
-    matchLabels: {{- include "orlop.selector" . | nindent 6 }}
+    matchLabels: {{- include "orlop.selector" $operator.instance | nindent 6 }}
   policyTypes: [Ingress, Egress]
   ingress:
   - ports:
@@ -46,4 +49,6 @@ spec:
   {{- with .Values.networkPolicy.extraEgress }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
+{{- end }}
+{{- end }}
 {{- end }}

@@ -1,13 +1,16 @@
 {{- if gt (int .Values.replicas) 1 }}
+{{- range include "orlop.operators" . | fromJsonArray }}
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "orlop.operator" . }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "orlop.labels" . | nindent 4 }}
+  name: {{ .name }}
+  namespace: {{ $.Release.Namespace }}
+  labels: {{- include "orlop.labels" $ | nindent 4 }}
 spec:
   minAvailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
-    matchLabels: {{- include "orlop.selector" . | nindent 6 }}
+    matchLabels: {{- include "orlop.selector" .instance | nindent 6 }}
+{{- end }}
 {{- end }}

@@ -22,7 +22,15 @@
 {{- $_ := set $variables "window" (printf "%ds" $window) }}
 {{- /* A single event stays in a rate for the whole window, and must not fire an alert. */}}
 {{- $_ := set $variables "rateForSeconds" (max .forSeconds (add $window $interval $interval) | toString) }}
-{{- $_ := set $variables "operator" (printf "job=%q" (include "orlop.metricsService" $)) }}
+{{- $jobs := include "orlop.ofOperators" (dict "root" $ "field" "job" "separator" "|") }}
+{{- $_ := set $variables "operator" (printf "job%s%q" (ternary "=~" "=" (contains "|" $jobs)) $jobs) }}
+{{- /* The leader of one operator must not hide that another has none. */}}
+{{- $absent := list }}
+{{- range splitList "|" $jobs }}
+{{- $none := printf "absent(leader_election_master_status{job=%q, namespace=%q} == 1)" . $.Release.Namespace }}
+{{- $absent = append $absent (printf `label_replace(%s, "job", %q, "", "")` $none .) }}
+{{- end }}
+{{- $_ := set $variables "noLeader" (join " or " $absent) }}
 {{- $_ := set $variables "operatorNamespace" $.Release.Namespace }}
 {{- $_ := set $variables "watched" (printf "namespace=~%q" (join "|" $.Values.operator.watchNamespaces | default ".+")) }}
 

@@ -87,6 +87,12 @@ rules:
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create]
+{{- if .Values.operator.additional }}
+# The label of a namespace names its operator.
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [get, list, watch]
+{{- end }}
 {{- if .Values.operator.watchNamespaces }}
 {{- range .Values.operator.watchNamespaces }}
 ---
@@ -163,7 +169,7 @@ rules:
   verbs: [create]
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
-  resourceNames: [{{ .Values.operator.leaseName }}]
+  resourceNames: [{{ include "orlop.ofOperators" (dict "root" . "field" "lease" "separator" ", ") }}]
   verbs: [get, update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -12,7 +12,7 @@ metadata:
     {{- end }}
 spec:
   selector:
-    matchLabels: {{- include "orlop.selector" $ | nindent 6 }}
+    matchLabels: {{- include "orlop.selector" $.Release.Name | nindent 6 }}
   endpoints:
   - port: http
     interval: {{ .interval }}

@@ -29,13 +29,27 @@ const STATUS_WITHIN: Duration = Duration::from_secs(20);
 #[derive(Clone)]
 pub struct Operator {
     pods: Api<Pod>,
+    /// Label selector of its pods.
+    selector: String,
 }
 
 impl Operator {
+    /// The main operator.
     #[must_use]
     pub fn of(cluster: &Cluster) -> Self {
+        Self::instance(cluster, "orlop")
+    }
+
+    /// The operator with this name in `operator.additional` of the chart.
+    #[must_use]
+    pub fn additional(cluster: &Cluster, name: &str) -> Self {
+        Self::instance(cluster, &format!("orlop.{name}"))
+    }
+
+    fn instance(cluster: &Cluster, instance: &str) -> Self {
         Self {
             pods: Api::namespaced(cluster.client(), OPERATOR_NAMESPACE),
+            selector: format!("{PODS},app.kubernetes.io/instance={instance}"),
         }
     }
 
@@ -139,7 +153,10 @@ impl Operator {
 
     /// Newest pod that is not being deleted.
     async fn pod(&self) -> Result<Pod> {
-        let pods = self.pods.list(&ListParams::default().labels(PODS)).await?;
+        let pods = self
+            .pods
+            .list(&ListParams::default().labels(&self.selector))
+            .await?;
         pods.into_iter()
             .filter(|pod| pod.metadata.deletion_timestamp.is_none())
             .max_by_key(|pod| pod.metadata.creation_timestamp.clone())

@@ -5,6 +5,8 @@ use orlop_plan::labels;
 
 /// Name of the operator's container. A service mesh may add others to its pod.
 pub(crate) const CONTAINER: &str = "operator";
+/// Argument that only an additional operator has.
+const OWN_NAME: &str = "--operator-name=";
 
 /// Label selector of the Deployments and the pods of all operators.
 pub(crate) fn selector() -> String {
@@ -16,12 +18,19 @@ pub(crate) fn container(operator: &Deployment) -> Option<&Container> {
     pod.containers.iter().find(|it| it.name == CONTAINER)
 }
 
-/// The operator that watches the namespace.
+/// The additional operator with this name. It has the namespaces whose label names it.
+pub(crate) fn additional<'a>(operators: &'a [Deployment], name: &str) -> Option<&'a Deployment> {
+    let mut operators = operators.iter();
+    operators.find(|operator| options(operator, OWN_NAME).contains(&name))
+}
+
+/// The main operator that watches the namespace. Its additional operators have the same settings.
 pub(crate) fn watching<'a>(operators: &'a [Deployment], namespace: &str) -> Option<&'a Deployment> {
     let mut operators = operators.iter().filter(|it| container(it).is_some());
     operators.find(|operator| {
         let watched = options(operator, "--watch-namespace=");
-        watched.is_empty() || watched.contains(&namespace)
+        options(operator, OWN_NAME).is_empty()
+            && (watched.is_empty() || watched.contains(&namespace))
     })
 }
 

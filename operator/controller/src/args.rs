@@ -6,6 +6,8 @@ use orlop_contract::address::Range;
 use orlop_plan::Images;
 use orlop_telemetry::{any_address, logs};
 
+use crate::informers::Share;
+
 /// The operator of Orlop.
 #[derive(Clone, Debug, clap::Parser)]
 #[command(name = "orlop-operator", version)]
@@ -43,6 +45,9 @@ pub struct Args {
     pub environments: bool,
 
     #[command(flatten)]
+    pub share: ShareArgs,
+
+    #[command(flatten)]
     pub network: NetworkArgs,
 
     /// DNS suffix of the cluster
@@ -70,6 +75,29 @@ pub struct Args {
     /// Log filter, for example info,kube=debug
     #[arg(long, env = "ORLOP_LOG", default_value = "info")]
     pub log_filter: String,
+}
+
+/// Which namespaces this operator has, if several divide them.
+#[derive(Clone, Debug, clap::Args)]
+#[group(multiple = false, conflicts_with = "watch_namespace")]
+pub struct ShareArgs {
+    /// Reconcile only the namespaces whose label orlop.dev/operator has this value
+    #[arg(long, value_name = "NAME")]
+    pub operator_name: Option<String>,
+
+    /// Leave the namespaces whose label orlop.dev/operator has this value to another operator. Can be repeated
+    #[arg(long, value_name = "NAME")]
+    pub additional_operator: Vec<String>,
+}
+
+impl From<ShareArgs> for Share {
+    fn from(args: ShareArgs) -> Self {
+        match args.operator_name {
+            Some(name) => Self::Additional(name),
+            None if args.additional_operator.is_empty() => Self::All,
+            None => Self::Main(args.additional_operator),
+        }
+    }
 }
 
 /// What the NetworkPolicies of isolated applications allow beside the declared flows.

@@ -14,7 +14,7 @@ use crate::{
     cluster::ClusterReader,
     controller::{Context, Controller, HEARTBEAT_TIMEOUT},
     gauges::{Gauges, PoolGauges},
-    informers::Watches,
+    informers::{Informers, Watches},
     kinds::Primary,
     lease::{Election, lead},
     metrics::{Metrics, NameLabel},
@@ -51,6 +51,7 @@ impl Operator {
             concurrency,
             watch_namespace,
             environments,
+            share,
             network,
             cluster_domain,
             pod_ip,
@@ -92,6 +93,7 @@ impl Operator {
         };
         let context = Context {
             cluster: Arc::new(ClusterReader::new(cluster, client.clone())),
+            informers: Arc::new(Informers::new(share.into())),
             overload,
             ..Context::new(client, settings, metrics, identity.clone())
         };

@@ -11,6 +11,8 @@
 mod collector;
 #[path = "chart/monitoring.rs"]
 mod monitoring;
+#[path = "chart/operators.rs"]
+mod operators;
 #[path = "chart/size.rs"]
 mod size;
 

@@ -32,6 +32,8 @@ pub(super) struct Facts {
     pub(super) is_openshift: bool,
     /// The namespace of applications that is checked.
     pub(super) namespace: String,
+    /// The additional operator that its label names.
+    pub(super) served_by: Option<String>,
     pub(super) nodes: Option<Vec<Node>>,
     pub(super) storage_classes: Option<Vec<StorageClass>>,
     /// The DaemonSets of all namespaces. The network plugin is among them.
@@ -70,6 +72,11 @@ impl Facts {
         let of_operator = installed::selector();
         let managed = format!("{}={}", labels::MANAGED_BY, labels::ORLOP);
         let of_api = format!("{}=kubernetes", labels::SERVICE_NAME);
+        let found = Api::<Namespace>::all(client.clone())
+            .get_opt(namespace)
+            .await;
+        let found = facts.allowed::<Namespace, _>(found)?.flatten();
+        facts.served_by = found.and_then(|found| found.labels().get(labels::SERVED_BY).cloned());
         facts.nodes = facts.list(Api::all(client.clone()), "").await?;
         facts.storage_classes = facts.list(Api::all(client.clone()), "").await?;
         facts.daemon_sets = facts.list(Api::all(client.clone()), "").await?;
@@ -94,7 +101,12 @@ impl Facts {
 
     /// The operator that watches the namespace of applications.
     pub(super) fn operator(&self) -> Option<&Deployment> {
-        installed::watching(self.operators.as_deref()?, &self.namespace)
+        let main = || installed::watching(self.operators.as_deref()?, &self.namespace);
+        self.additional_operator().or_else(main)
+    }
+
+    pub(super) fn additional_operator(&self) -> Option<&Deployment> {
+        installed::additional(self.operators.as_deref()?, self.served_by.as_deref()?)
     }
 
     async fn read_about(&mut self, operator: &Deployment, client: Client) -> anyhow::Result<()> {

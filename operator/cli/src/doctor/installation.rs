@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::Node};
 use kube::ResourceExt as _;
+use orlop_plan::labels::SERVED_BY;
 
 use super::{Facts, Finding};
 use crate::{
@@ -23,6 +24,15 @@ pub(super) fn findings(facts: &Facts) -> Vec<Finding> {
             .collect();
     };
     let mut findings = vec![state(operator)];
+    if let Some(name) = &facts.served_by
+        && facts.additional_operator().is_none()
+    {
+        findings.push(Finding::warning(
+            "operator",
+            format!("the namespace asks for the operator '{name}', which is not installed, so the main one has it"),
+            format!("add that name to `operator.additional` of the chart, or correct the label {SERVED_BY} of the namespace"),
+        ));
+    }
     if facts.is_openshift && variable(operator, "ORLOP_ASSIGNED_USERS") != Some("true") {
         findings.push(Finding::warning(
             "operator",

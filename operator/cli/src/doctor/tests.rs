@@ -190,6 +190,30 @@ fn storage_classes_that_data_services_cannot_use_are_found() {
 }
 
 #[test]
+fn the_operator_that_the_label_of_the_namespace_names_is_checked() {
+    let with_label = |facts: &mut Facts, label: Option<&str>| {
+        let mut stopped = operator(&json!({"args": ["--operator-name=second"]}));
+        stopped["metadata"]["name"] = "orlop-operator-second".into();
+        stopped["status"] = Value::Null;
+        facts.operators = Some(all([stopped, operator(&json!({}))]));
+        facts.served_by = label.map(str::to_owned);
+    };
+    assert_finds(
+        |facts| with_label(facts, Some("second")),
+        Severity::Problem,
+        ["orlop-operator-second are not ready", "kubectl logs"],
+    );
+    assert_finds(
+        |facts| with_label(facts, Some("secnod")),
+        Severity::Warning,
+        ["'secnod', which is not installed", "operator.additional"],
+    );
+    let mut facts = healthy();
+    with_label(&mut facts, None);
+    assert_eq!(facts.operator(), facts.operators.as_ref().unwrap().last());
+}
+
+#[test]
 fn settings_of_the_operator_that_do_not_fit_the_cluster_are_found() {
     assert_finds(
         |it| it.is_openshift = true,

@@ -1,13 +1,16 @@
 //! One pass over one object.
 
 use jiff::{SignedDuration, Timestamp};
-use orlop_plan::{Action, Failure, ObjectName, Owner, Plan, Reconciler, adds_owner_reference};
+use orlop_plan::{
+    Action, Failure, ObjectName, Observed, Owner, Plan, Reconciler, adds_owner_reference,
+};
 use tokio::time::Instant;
 
 use super::{Controller, Outcome, RecentWrites};
 use crate::{
     apply::{Applied, Effect, Stop, Writer},
     expectation::Expectation,
+    informers::Turn,
     key::ObjectKey,
     kinds::Primary,
     observe::observe,
@@ -28,25 +31,40 @@ const UNWATCHED_INTERVAL: SignedDuration = SignedDuration::from_secs(15);
 impl<K: Primary> Controller<K> {
     pub(super) async fn pass(&self, key: &ObjectKey) -> Outcome {
         let context = &self.context;
+        let turn = context.informers.division.turn(&key.namespace);
         let object = context.informers.store::<K>().get(key);
         // Kubernetes deletes the children of a deleted object by their owner references.
-        let Some(object) = object.filter(|object| object.meta().deletion_timestamp.is_none())
-        else {
+        let object = object.filter(|object| object.meta().deletion_timestamp.is_none());
+        let Some(object) = object.filter(|_| turn != Turn::Other) else {
             let reader = (K::KIND, key.clone());
             self.recent().remove(key);
             context.queues.set_references(&reader, Vec::new());
             context.pollers.forget(&reader);
             return Outcome::Done;
         };
+        if let Turn::Later(until) = turn {
+            return Outcome::Wait { until };
+        }
         if let Some(until) = self.wait_until(key) {
             return Outcome::Wait { until };
         }
-        let object = &*object;
-        let reconciler = Reconciler::new(object, &context.settings);
-        let observed = match observe(object, &reconciler, context).await {
-            Ok(observed) => observed,
-            Err(error) => return Outcome::Error(error.into()),
-        };
+        let reconciler = Reconciler::new(&*object, &context.settings);
+        match observe(&*object, &reconciler, context).await {
+            // The stores drop the objects of a namespace that has moved away, so some may be missing.
+            _ if context.informers.division.turn(&key.namespace) != turn => Outcome::Stale,
+            Ok(observed) => self.act(key, &object, &reconciler, &observed).await,
+            Err(error) => Outcome::Error(error.into()),
+        }
+    }
+
+    /// Plans, applies and reports.
+    async fn act(
+        &self,
+        key: &ObjectKey,
+        object: &K,
+        reconciler: &Reconciler<'_, K>,
+        observed: &Observed,
+    ) -> Outcome {
         let now = Timestamp::now();
         let Plan {
             writes,
@@ -54,10 +72,10 @@ impl<K: Primary> Controller<K> {
             mut status,
             wake_at,
             mut notices,
-        } = reconciler.plan(&observed, now);
+        } = reconciler.plan(observed, now);
 
         let writer = self.writer(object, key);
-        let Applied { effects, result } = if adds_owner_reference(&writes, &observed) {
+        let Applied { effects, result } = if adds_owner_reference(&writes, observed) {
             writer.apply_for_live_owner(K::KIND, writes).await
         } else {
             writer.apply_all(writes).await
@@ -83,14 +101,14 @@ impl<K: Primary> Controller<K> {
             (Some(error), _) => Outcome::Error(error.into()),
             (None, Some(failure)) => Outcome::Failed(failure),
             (None, None) => {
-                let is_polled = !reconciler.unwatched(&observed).is_empty();
+                let is_polled = !reconciler.unwatched(observed).is_empty();
                 let next = is_polled.then(|| now + UNWATCHED_INTERVAL);
                 let urgency = wake_at.map_or(Urgency::Routine, |_| Urgency::Prompt);
                 let wake_at = wake_at.into_iter().chain(next).min();
                 wake_at.map_or(Outcome::Done, |at| Outcome::WakeAt(at, urgency))
             }
         };
-        let reported = report(context, object, &status, &notices, now).await;
+        let reported = report(&self.context, object, &status, &notices, now).await;
         let (version, outcome) = match reported {
             Reported::Unchanged => (None, outcome),
             Reported::Written(version) => (version, outcome),

@@ -5,7 +5,10 @@ use orlop_plan::Images;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::fake_api_server::{self as fake, Call, Reply, failure};
+use crate::{
+    fake_api_server::{self as fake, Call, Reply, failure},
+    informers::division::tests as division,
+};
 
 fn key() -> ObjectKey {
     ObjectKey::new("test", "web")
@@ -35,6 +38,13 @@ struct Setup {
 
 impl Setup {
     fn new(answer: impl Fn(&Call) -> Reply + Send + Sync + 'static) -> Self {
+        Self::with(Arc::default(), answer)
+    }
+
+    fn with(
+        informers: Arc<Informers>,
+        answer: impl Fn(&Call) -> Reply + Send + Sync + 'static,
+    ) -> Self {
         let calls = Arc::new(Mutex::new(Vec::new()));
         let received = Arc::clone(&calls);
         let client = fake::client(move |call| {
@@ -51,7 +61,10 @@ impl Setup {
         };
         let context = Context::new(client, settings, Metrics::new(), "test".to_owned());
         Self {
-            controller: Controller::new(&context),
+            controller: Controller::new(&Context {
+                informers,
+                ..context
+            }),
             calls,
         }
     }
@@ -182,4 +195,31 @@ async fn no_pass_starts_during_the_pause_that_the_api_server_has_asked_for() {
     setup.controller.queue.add(key());
     first_call(&setup).await;
     assert_eq!(start.elapsed().as_secs(), 3);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_pass_writes_nothing_if_its_namespace_moves_away_while_it_observes() {
+    let informers = Arc::new(Informers::new(division::main()));
+    division::label(&informers.division, "test", None);
+    let setup = Setup::with(Arc::clone(&informers), move |_| {
+        division::label(&informers.division, "test", Some("second"));
+        failure(404, "not found")
+    });
+    let mut service = service(&json!({}));
+    let variable = json!([{"name": "KEY", "secretKeyRef": {"name": "keys", "key": "key"}}]);
+    let spec = json!({"image": "web:1", "port": 80, "env": variable});
+    service.spec = serde_json::from_value(spec).unwrap();
+    setup.inform(service);
+    let outcome = Box::pin(setup.controller.pass(&key())).await;
+    assert!(matches!(outcome, Outcome::Stale), "{outcome:?}");
+    let methods = setup.methods();
+    assert!(methods.iter().all(|method| method == "GET"), "{methods:?}");
+
+    let outcome = Box::pin(setup.controller.pass(&key())).await;
+    assert!(matches!(outcome, Outcome::Done), "{outcome:?}");
+    let informers = &setup.controller.context.informers;
+    division::label(&informers.division, "test", None);
+    let outcome = Box::pin(setup.controller.pass(&key())).await;
+    assert!(matches!(outcome, Outcome::Wait { .. }), "{outcome:?}");
+    assert!(setup.methods().is_empty());
 }

@@ -4,9 +4,12 @@
 //! all Namespaces and ResourceQuotas, and of the other kinds the objects with Orlop's label. Secrets and
 //! PersistentVolumeClaims are not watched.
 //!
+//! With several operators, each keeps only the objects of [its own namespaces](division).
+//!
 //! Each change [wakes](wake_ups) the objects that it affects.
 
 mod backoff;
+pub(crate) mod division;
 mod kept;
 mod queues;
 mod store;
@@ -35,7 +38,12 @@ use orlop_plan::{Kind, Neighbour, Object, Owner};
 use serde::{Serialize, de::DeserializeOwned};
 use tokio::{sync::watch as channel, task::JoinSet};
 
-pub(crate) use self::{queues::Queues, store::Store, watch::LIFETIME as WATCH_LIFETIME};
+pub(crate) use self::{
+    division::{Division, Share, Turn},
+    queues::Queues,
+    store::Store,
+    watch::LIFETIME as WATCH_LIFETIME,
+};
 use self::{
     wake_ups::{
         child_changed, config_map_changed, kept_field_changed, namespace_changed, primary_changed,
@@ -68,6 +76,7 @@ macro_rules! informers {
         #[derive(Debug, Default)]
         #[allow(non_snake_case, reason = "each field has the name of its kind")]
         pub(crate) struct Informers {
+            pub(crate) division: Division,
             $($object: Store<$object>,)*
             $($other: Store<$other>,)*
         }
@@ -120,6 +129,13 @@ impl<T: Watched + Into<Object>> Objects for Store<T> {
 }
 
 impl Informers {
+    pub(crate) fn new(share: Share) -> Self {
+        Self {
+            division: Division::new(share),
+            ..Self::default()
+        }
+    }
+
     pub(crate) fn store<T: Watched>(&self) -> &Store<T> {
         T::store(self)
     }
@@ -166,6 +182,9 @@ pub(crate) struct Watches {
     listed: Vec<channel::Receiver<bool>>,
     tasks: JoinSet<()>,
     has_environments: bool,
+    /// With several operators, the other watches wait for the first list of the Namespaces. Before it they
+    /// would keep the objects of the whole cluster.
+    has_namespaces: Option<channel::Receiver<bool>>,
 }
 
 impl Watches {
@@ -175,7 +194,16 @@ impl Watches {
             listed: Vec::new(),
             tasks: JoinSet::new(),
             has_environments,
+            has_namespaces: None,
         };
+        let watch = Watch::new(context, None, Selection::All, namespace_changed);
+        if context.informers.division.is_divided() {
+            watches.has_namespaces = Some(watch.listed());
+            watches.listed.push(watch.listed());
+            watches.tasks.spawn(watch.run());
+        } else {
+            watches.spawn(watch);
+        }
         if namespaces.is_empty() {
             watches.start_in(context, None);
         }
@@ -195,12 +223,6 @@ impl Watches {
 
         let quotas = Watch::<ResourceQuota>::new(context, namespace, Selection::All, quota_changed);
         self.spawn(quotas);
-        self.spawn(Watch::new(
-            context,
-            namespace,
-            Selection::All,
-            namespace_changed,
-        ));
         let autoscalers = Watch::<HorizontalPodAutoscaler>::new(
             context,
             namespace,
@@ -245,18 +267,21 @@ impl Watches {
             return;
         }
         self.listed.push(watch.listed());
-        self.tasks.spawn(watch.run());
+        let has_namespaces = self.has_namespaces.clone();
+        self.tasks.spawn(async move {
+            if let Some(listed) = has_namespaces {
+                is_listed(listed).await;
+            }
+            watch.run().await;
+        });
     }
 
     /// Waits until all kinds have been listed.
     pub(crate) fn synced(&self) -> BoxFuture<'static, ()> {
         let listed = self.listed.clone();
         async move {
-            for mut listed in listed {
-                // The sender is gone if the watch has ended. `ended` reports that.
-                if listed.wait_for(|listed| *listed).await.is_err() {
-                    std::future::pending::<()>().await;
-                }
+            for listed in listed {
+                is_listed(listed).await;
             }
         }
         .boxed()
@@ -265,5 +290,13 @@ impl Watches {
     /// Waits until a watch ends. Watches end only by a bug.
     pub(crate) async fn ended(&mut self) {
         self.tasks.join_next().await;
+    }
+}
+
+/// Waits for the first list of a watch.
+async fn is_listed(mut listed: channel::Receiver<bool>) {
+    // The sender is gone if the watch has ended. `Watches::ended` reports that.
+    if listed.wait_for(|listed| *listed).await.is_err() {
+        std::future::pending::<()>().await;
     }
 }

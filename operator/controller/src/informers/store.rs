@@ -100,6 +100,18 @@ impl<T: Watched> Store<T> {
         })
     }
 
+    /// The namespaces that have objects.
+    pub(crate) fn namespaces(&self) -> Vec<String> {
+        let inner = self.read();
+        let has_objects = |namespace: &&String| {
+            let mut following = inner.objects.range(ObjectKey::new(namespace, "")..);
+            following
+                .next()
+                .is_some_and(|(key, _)| key.namespace == **namespace)
+        };
+        inner.progress.keys().filter(has_objects).cloned().collect()
+    }
+
     /// Whether the store has all changes of the namespace up to this version.
     pub(crate) fn has_received(&self, namespace: &str, version: u64) -> bool {
         self.read()

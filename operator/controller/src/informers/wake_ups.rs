@@ -7,7 +7,7 @@ use kube::Resource;
 use orlop_crds::{AppPlatform, CommonStatus, EnvironmentNamespace};
 use orlop_plan::{Kind, ObjectName, Reconcile as _};
 
-use super::{Informers, Queues, store::Change};
+use super::{Informers, Queues, Turn, store::Change};
 use crate::{key::ObjectKey, kinds::Primary};
 
 /// Wakes the owners before and after the change. An object that loses its labels looks deleted to
@@ -84,7 +84,8 @@ pub(super) fn primary_changed<K: Primary>(
     let neighbour = |state: &Option<Arc<K>>| state.as_deref().map(K::neighbour);
     if K::KIND == Kind::EnvironmentNamespace {
         if change.changes_spec() {
-            environment_changed(&key.namespace, informers, queues);
+            // Its objects have other defaults and rules.
+            wake_namespace(&key.namespace, informers, queues);
         }
     } else if neighbour(&change.before) != neighbour(&change.after) {
         wake_where(
@@ -103,9 +104,8 @@ pub(super) fn primary_changed<K: Primary>(
     queues.add((K::KIND, key));
 }
 
-/// Wakes all objects of the namespace, which have other defaults and rules, and each Environment that
-/// names the namespace.
-fn environment_changed(namespace: &str, informers: &Informers, queues: &Queues) {
+/// Wakes all objects of the namespace, and each Environment that names it.
+fn wake_namespace(namespace: &str, informers: &Informers, queues: &Queues) {
     macro_rules! wake {
         ($($kind:ident),*) => {
             $(wake_where(namespace, informers, queues, |_: &orlop_crds::$kind| true);)*
@@ -115,11 +115,28 @@ fn environment_changed(namespace: &str, informers: &Informers, queues: &Queues) 
     queues.add_readers("", &ObjectName::new(Kind::EnvironmentNamespace, namespace));
 }
 
-/// Wakes each Environment that names the namespace.
-pub(super) fn namespace_changed(change: &Change<Namespace>, _: &Informers, queues: &Queues) {
-    if let Some(name) = change.states().find_map(|it| it.metadata.name.as_deref()) {
-        queues.add_readers("", &ObjectName::new(Kind::Namespace, name));
+/// Wakes each Environment that names the namespace, and its objects if it has moved between operators.
+pub(super) fn namespace_changed(
+    change: &Change<Namespace>,
+    informers: &Informers,
+    queues: &Queues,
+) {
+    let Some(name) = change
+        .states()
+        .find_map(|state| state.metadata.name.as_deref())
+    else {
+        return;
+    };
+    if informers.division.assign(name, change.after.as_deref()) {
+        let is_own = informers.division.turn(name) != Turn::Other;
+        tracing::info!(
+            namespace = name,
+            is_own,
+            "the namespace has moved between operators"
+        );
+        wake_namespace(name, informers, queues);
     }
+    queues.add_readers("", &ObjectName::new(Kind::Namespace, name));
 }
 
 fn is_ready<K: Primary>(state: Option<&K>) -> bool {

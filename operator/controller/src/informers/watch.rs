@@ -1,6 +1,6 @@
 //! The watch of one kind.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use futures::{StreamExt as _, stream::BoxStream};
 use k8s_openapi::{
@@ -66,6 +66,22 @@ pub(super) struct Watch<T: 'static> {
     listed: channel::Sender<bool>,
 }
 
+/// The pages of a list that have arrived.
+struct List<T> {
+    entries: Vec<Arc<Entry<T>>>,
+    /// The namespaces of other operators that had objects.
+    left_out: BTreeSet<String>,
+}
+
+impl<T> Default for List<T> {
+    fn default() -> Self {
+        Self {
+            entries: Vec::new(),
+            left_out: BTreeSet::new(),
+        }
+    }
+}
+
 impl<T: Watched> Watch<T> {
     pub(super) fn new(
         context: &Context,
@@ -107,34 +123,70 @@ impl<T: Watched> Watch<T> {
 
     /// Watches without end.
     pub(super) async fn run(self) {
-        let mut events = events(self.api.clone(), self.selection);
-        let mut list = Vec::new();
-        while let Some(event) = events.next().await {
+        let mut stream = events(self.api.clone(), self.selection);
+        let mut moves = self.informers.division.moves();
+        let mut list = Some(List::default());
+        loop {
+            let event = tokio::select! {
+                event = stream.next() => event,
+                // A list is not interrupted, so that it ends although many namespaces move.
+                Ok(()) = moves.changed(), if list.is_none() => {
+                    self.drop_other_namespaces();
+                    if self.informers.division.needs_list::<T>() {
+                        stream = events(self.api.clone(), self.selection);
+                        list = Some(List::default());
+                    }
+                    continue;
+                }
+            };
             match event {
-                Ok(Event::Init) => list.clear(),
-                Ok(Event::InitApply(object)) => list.extend(self.entry(object)),
-                Ok(Event::InitDone) => self.replace(std::mem::take(&mut list)),
-                Ok(Event::Apply(object)) => self.apply(object),
-                Ok(Event::Delete(object)) => self.remove(&object),
-                Err(error) => self.failed(&error),
+                Some(Ok(Event::Init)) => list = Some(List::default()),
+                Some(Ok(Event::InitApply(object))) => {
+                    self.add(object, list.get_or_insert_default())
+                }
+                Some(Ok(Event::InitDone)) => self.replace(list.take().unwrap_or_default()),
+                Some(Ok(Event::Apply(object))) => self.apply(object),
+                Some(Ok(Event::Delete(object))) => self.remove(&object),
+                Some(Err(error)) => self.failed(&error),
+                None => return,
             }
         }
     }
 
-    fn entry(&self, listed: DynamicObject) -> Option<Arc<Entry<T>>> {
-        Some(T::store(&self.informers).listed(self.decoded(listed)?))
+    fn add(&self, listed: DynamicObject, list: &mut List<T>) {
+        let namespace = listed.metadata.namespace.as_deref().unwrap_or_default();
+        if self.informers.division.leaves_out::<T>(namespace) {
+            list.left_out.insert(namespace.to_owned());
+        } else if let Some(object) = self.decoded(listed) {
+            list.entries.push(T::store(&self.informers).listed(object));
+        }
     }
 
-    fn replace(&self, list: Vec<Arc<Entry<T>>>) {
+    fn replace(&self, List { entries, left_out }: List<T>) {
         let store = T::store(&self.informers);
-        for change in store.replace(self.namespace.as_deref(), list) {
+        for change in store.replace(self.namespace.as_deref(), entries) {
             self.changed(&change);
         }
+        self.informers.division.listed::<T>(left_out);
         self.listed.send_replace(true);
+    }
+
+    fn drop_other_namespaces(&self) {
+        let store = T::store(&self.informers);
+        for namespace in store.namespaces() {
+            if self.informers.division.leaves_out::<T>(&namespace) {
+                for change in store.replace(Some(&namespace), Vec::new()) {
+                    self.changed(&change);
+                }
+            }
+        }
     }
 
     fn apply(&self, object: DynamicObject) {
         let key = ObjectKey::of(&object.metadata);
+        if self.informers.division.leaves_out::<T>(&key.namespace) {
+            return;
+        }
         let store = T::store(&self.informers);
         let change = match self.decoded(object) {
             Some(object) => store.apply(object),

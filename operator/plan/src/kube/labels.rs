@@ -12,6 +12,8 @@ pub const ORLOP: &str = "orlop";
 pub const NAME: &str = "app.kubernetes.io/name";
 /// [`NAME`] of the operator's own pods.
 pub const OPERATOR: &str = "orlop-operator";
+/// Label of a Namespace: name of the additional operator that reconciles its objects.
+pub const SERVED_BY: &str = "orlop.dev/operator";
 /// Label: name of the application.
 pub const PART_OF: &str = "app.kubernetes.io/part-of";
 /// Label: UID of the owner.

@@ -187,6 +187,21 @@ fn monitors_and_alerts_cover_the_watched_namespaces() {
 }
 
 #[test]
+fn alerts_cover_each_additional_operator() {
+    let objects = with_monitoring(&[r#"operator.additional=[{"name":"second"}]"#]);
+    let queries = alerts(&objects)
+        .iter()
+        .map(|alert| alert["expr"].as_str().unwrap());
+    for query in queries {
+        let of_main = query.matches("orlop-operator-metrics").count();
+        let of_second = query.matches("orlop-operator-second-metrics").count();
+        assert_eq!(of_main, of_second, "{query}");
+    }
+    let down = alerts(&objects)[0]["expr"].as_str().unwrap();
+    assert_eq!(down.matches("absent(").count(), 2, "{down}");
+}
+
+#[test]
 fn a_rate_contains_four_scrapes_and_its_alert_waits_longer() {
     let objects = with_monitoring(&[r#"metrics.podMonitor.interval="2m""#]);
     let has_rate = |alert: &&Value| alert["expr"].as_str().unwrap().contains("rate(");

@@ -5,6 +5,8 @@
 //! is measured after each. Then it is restarted, and the namespace is deleted. During the last step, and
 //! during the restart, [`urgent`] checks that a real application in another namespace is not kept waiting.
 
+mod operators;
+mod silent;
 mod urgent;
 
 use std::{ops::Range, time::Duration};
@@ -85,7 +87,7 @@ impl Fleet<'_> {
     async fn grows(&self, urgent: &Urgent<'_>) -> Result<()> {
         let container = self.operator.container().await?;
         let (mut size, mut first) = (0, None);
-        let requests_without_fleet = self.rests(0).await?;
+        let requests_without_fleet = rest(self.namespace, &self.operator, "0").await?;
         for next in SIZES {
             let (before, began) = (self.used().await?, Instant::now());
             let created = self.create(size..next);
@@ -111,7 +113,8 @@ impl Fleet<'_> {
                     && each.cpu_millis <= first.cpu_millis * GROWTH_MAX,
                 "an application costs {each:?} with {next} of them, and {first:?} at first"
             );
-            let requests = self.rests(next).await? - requests_without_fleet;
+            let requests = rest(self.namespace, &self.operator, &next.to_string()).await?
+                - requests_without_fleet;
             ensure!(
                 requests <= REST_REQUESTS_MAX,
                 "{requests} more requests in a second"
@@ -158,24 +161,6 @@ impl Fleet<'_> {
             Ok(())
         })
         .await
-    }
-
-    /// Returns the operator's requests in a second.
-    async fn rests(&self, size: u32) -> Result<f64> {
-        self.namespace.settled().await?;
-        let before = self.operator.metrics().await?;
-        observe_for(REST, "an operator at rest").await;
-        let after = self.operator.metrics().await?;
-        let each_second = |name| (after.sum(name) - before.sum(name)) / REST.as_secs_f64();
-        let requests = each_second("rest_client_requests_total");
-        let cpu = (each_second(CPU_SECONDS) * 1000.0).round();
-        figure(&format!("fleet.{size}.cpu-at-rest"), cpu, "millicores");
-        figure(
-            &format!("fleet.{size}.requests-at-rest"),
-            format!("{requests:.1}"),
-            "requests/s",
-        );
-        Ok(requests)
     }
 
     /// The time from a new variable of a service until its application is ready with the new revision.
@@ -260,6 +245,24 @@ impl Fleet<'_> {
         ensure!(now == container, "the operator has restarted");
         Ok(())
     }
+}
+
+/// Returns the operator's requests in a second at rest. `case` names the figures.
+async fn rest(namespace: &TestNamespace, operator: &Operator, case: &str) -> Result<f64> {
+    namespace.settled().await?;
+    let before = operator.metrics().await?;
+    observe_for(REST, "an operator at rest").await;
+    let after = operator.metrics().await?;
+    let each_second = |name| (after.sum(name) - before.sum(name)) / REST.as_secs_f64();
+    let requests = each_second("rest_client_requests_total");
+    let cpu = (each_second(CPU_SECONDS) * 1000.0).round();
+    figure(&format!("fleet.{case}.cpu-at-rest"), cpu, "millicores");
+    figure(
+        &format!("fleet.{case}.requests-at-rest"),
+        format!("{requests:.1}"),
+        "requests/s",
+    );
+    Ok(requests)
 }
 
 fn services() -> [Value; 3] {
