@@ -23,6 +23,15 @@ impl Metrics {
         Self { text }
     }
 
+    /// Number of time series that Prometheus would store.
+    #[must_use]
+    pub fn series(&self) -> usize {
+        self.text
+            .lines()
+            .filter(|line| !line.starts_with('#'))
+            .count()
+    }
+
     /// Sum over all label sets of a counter or gauge.
     #[must_use]
     pub fn sum(&self, name: &str) -> f64 {

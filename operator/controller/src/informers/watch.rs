@@ -142,7 +142,7 @@ impl<T: Watched> Watch<T> {
             match event {
                 Some(Ok(Event::Init)) => list = Some(List::default()),
                 Some(Ok(Event::InitApply(object))) => {
-                    self.add(object, list.get_or_insert_default())
+                    self.add(object, list.get_or_insert_default());
                 }
                 Some(Ok(Event::InitDone)) => self.replace(list.take().unwrap_or_default()),
                 Some(Ok(Event::Apply(object))) => self.apply(object),

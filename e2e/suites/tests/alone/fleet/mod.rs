@@ -42,6 +42,10 @@ const REST_REQUESTS_MAX: f64 = 3.0;
 /// What an application may cost in a later step, as a multiple of its cost in the first one. Growth with
 /// the square of the size would give 11.
 const GROWTH_MAX: f64 = 2.0;
+/// An application has one series, and each of its services has four.
+const SERIES_OF_ONE_MAX: u32 = 13;
+/// Most are the buckets of the histograms of each controller.
+const SERIES_WITHOUT_FLEET_MAX: u32 = 2000;
 /// Changes whose median counts.
 const CHANGES: u32 = 7;
 const REQUESTS_AT_ONCE: usize = 4;
@@ -120,6 +124,7 @@ impl Fleet<'_> {
                 "{requests} more requests in a second"
             );
             self.changes(next).await?;
+            self.the_tools_keep_up(next).await?;
             size = next;
         }
         figure(
@@ -185,6 +190,35 @@ impl Fleet<'_> {
         times.sort();
         let median = times[times.len() / 2].as_millis();
         figure(&format!("fleet.{size}.change"), median, "ms");
+        Ok(())
+    }
+
+    /// Measures `orlop status` for all namespaces, and a request for the operator's metrics.
+    async fn the_tools_keep_up(&self, size: u32) -> Result<()> {
+        let (cluster, began) = (&self.namespace.cluster, Instant::now());
+        let table = cluster
+            .orlop_succeeds(&["status", "--all-namespaces"])
+            .await?;
+        figure_seconds(&format!("fleet.{size}.status"), began.elapsed());
+        let own = table
+            .lines()
+            .filter(|row| row.starts_with(self.namespace.name()));
+        let shown = u32::try_from(own.count())?;
+        ensure!(shown == size, "`orlop status` shows {shown} applications");
+
+        let began = Instant::now();
+        let metrics = self.operator.metrics().await?;
+        figure(
+            &format!("fleet.{size}.scrape"),
+            began.elapsed().as_millis(),
+            "ms",
+        );
+        let series = u32::try_from(metrics.series())?;
+        figure(&format!("fleet.{size}.series"), series, "series");
+        ensure!(
+            series <= SERIES_WITHOUT_FLEET_MAX + size * SERIES_OF_ONE_MAX,
+            "the operator has {series} series"
+        );
         Ok(())
     }
 

@@ -60,7 +60,7 @@ async fn a_move_writes_nothing_and_the_new_operator_scales_workers_and_watches_a
                 let writes = namespace.operator_writes(since).await?;
                 ensure!(writes.is_empty(), "the move to {name:?} wrote {writes:#?}");
             }
-            let work = urgent.is_done_during("moved");
+            let work = Box::pin(urgent.is_done_during("moved"));
             operators.is_done_by_the_second(work).await
         })
         .await
