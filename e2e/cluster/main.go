@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"go.etcd.io/etcd/server/v3/etcdmain"
+	"k8s.io/apiserver/pkg/server/signals"
 	"k8s.io/component-base/cli"
 	kubectl "k8s.io/kubectl/pkg/cmd"
 	apiserver "k8s.io/kubernetes/cmd/kube-apiserver/app"
@@ -20,6 +21,7 @@ import (
 	proxy "k8s.io/kubernetes/cmd/kube-proxy/app"
 	scheduler "k8s.io/kubernetes/cmd/kube-scheduler/app"
 	kubelet "k8s.io/kubernetes/cmd/kubelet/app"
+	metrics "sigs.k8s.io/metrics-server/cmd/metrics-server/app"
 
 	"orlop.dev/e2e/cluster/certificates"
 
@@ -40,7 +42,7 @@ var components = map[string]func() int{
 	"kube-scheduler":          cobraMain(func() *cobra.Command { return scheduler.NewSchedulerCommand() }),
 	"kubectl":                 cobraMain(kubectl.NewDefaultKubectlCommand),
 	"kubelet":                 cobraMain(func() *cobra.Command { return kubelet.NewKubeletCommand(context.Background()) }),
-	"metrics-server":          cobraMain(newMetricsServer),
+	"metrics-server":          cobraMain(func() *cobra.Command { return metrics.NewMetricsServerCommand(signals.SetupSignalHandler()) }),
 	"netpol":                  runNetworkPolicies,
 	"provisioner":             runProvisioner,
 }

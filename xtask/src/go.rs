@@ -18,7 +18,7 @@ use crate::progress::Progress;
 const BUILD_LIMIT: Duration = Duration::from_mins(40);
 const QUERY_LIMIT: Duration = Duration::from_mins(5);
 
-/// The module of the local Kubernetes and its tools.
+/// The module of the local Kubernetes.
 const CLUSTER_MODULE: &str = "cluster";
 
 /// Variables of every call of `go`. They replace settings that users have for their own modules.
@@ -92,7 +92,7 @@ const CLUSTER: Program = Program {
 };
 const HELM: Program = Program {
     name: "helm",
-    module: CLUSTER_MODULE,
+    module: "helm",
     package: "helm.sh/helm/v3/cmd/helm",
     sources: &[],
 };
@@ -143,10 +143,11 @@ const ACTIONLINT: Program = Program {
     sources: &[],
 };
 
-/// Builds the components of the local Kubernetes, and helm, with which they share most packages.
+/// Builds the components of the local Kubernetes, and helm.
 /// Returns a digest that changes with the components.
 pub(crate) fn cluster(layout: &Layout, progress: Progress) -> anyhow::Result<String> {
-    build(layout, &[&CLUSTER, &HELM], "build Kubernetes", progress)?;
+    build(layout, &[&CLUSTER], "build Kubernetes", progress)?;
+    helm(layout, progress)?;
     digest(layout, &CLUSTER)
 }
 
