@@ -42,8 +42,8 @@ const REST_REQUESTS_MAX: f64 = 3.0;
 /// What an application may cost in a later step, as a multiple of its cost in the first one. Growth with
 /// the square of the size would give 11.
 const GROWTH_MAX: f64 = 2.0;
-/// An application has one series, and each of its services has four.
-const SERIES_OF_ONE_MAX: u32 = 13;
+/// An application has one series, and each of its services has five.
+const SERIES_OF_ONE_MAX: u32 = 16;
 /// Most are the buckets of the histograms of each controller.
 const SERIES_WITHOUT_FLEET_MAX: u32 = 2000;
 /// Changes whose median counts.
