@@ -242,7 +242,8 @@ require (
 
 replace orlop.dev/e2e/delivery/lua => ../lua
 
-// The same replacements as in the go.mod of Argo CD, where they only apply to its own builds.
+// The libraries of Kubernetes, at the version that Argo CD is built with. Go ignores the replacements in
+// the go.mod of a dependency, so they are repeated here.
 replace (
 	k8s.io/api => k8s.io/api v0.37.0
 	k8s.io/apiextensions-apiserver => k8s.io/apiextensions-apiserver v0.37.0
