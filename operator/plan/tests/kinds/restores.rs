@@ -426,6 +426,23 @@ fn an_undo_that_is_applied_with_its_database_waits_for_its_records_and_never_hol
 }
 
 #[test]
+fn a_restart_of_the_operator_keeps_what_the_status_says_about_the_volumes() {
+    for (space, text) in [
+        (Space::NearlyFull, "is nearly full"),
+        (Space::Full, "is full"),
+    ] {
+        let mut nodes = Nodes::settled(&json!({"postgres": {}}));
+        nodes.answer(|node, _| node.space = space);
+        let status = nodes.simulation.plan().status;
+        let ready = status.condition(ConditionType::Ready).unwrap();
+        assert!(ready.message.contains(text), "{ready:?}");
+        nodes.simulation.tier.status = Some(status.clone());
+        nodes.simulation.observed.snapshots.agents = None;
+        assert_eq!(nodes.simulation.plan().status, status);
+    }
+}
+
+#[test]
 fn the_condition_names_why_the_data_is_not_protected() {
     type Change = fn(&mut NodeState, &mut StoreStatus);
     let cases: [(Change, Reason, bool); 6] = [

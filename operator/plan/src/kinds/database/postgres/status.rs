@@ -1,7 +1,7 @@
 //! Status of a database with nodes: its state, its root cause and its address.
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::{api::core::v1::Pod, apimachinery::pkg::apis::meta::v1::Condition};
 use orlop_contract::{
     backup::Space,
     postgres::{Content, DATABASE, NodeState, PORT, Role, SCOPE_LABEL},
@@ -17,7 +17,7 @@ use super::{
     nodes::{Layout, Turn},
     pass::Pass,
     patroni::State,
-    restoring, shared_parameters,
+    restoring, runner, shared_parameters,
     stage::Stage,
 };
 use crate::{
@@ -108,6 +108,13 @@ impl View<'_> {
                 "the primary has not reported on `locale`, `parameters` and `extensions` yet";
             return (!is_known).then(|| pass.tier.cause(Reason::Starting, detail).into());
         }
+        if let Some(ready) = self.ready_before_poll() {
+            match Reason::parse(&ready.reason) {
+                Some(Reason::Available) => return Some(Readiness::available(&ready.message)),
+                Some(Reason::DiskFull) => return None,
+                _ => (),
+            }
+        }
         let nodes = self.layout.nodes.iter();
         let pods = nodes.filter_map(|node| pass.observed.pod(&pass.names().pod(*node)));
         let pods: Vec<_> = pods.collect();
@@ -123,6 +130,15 @@ impl View<'_> {
         }
         let message = format!("the primary accepts connections{remarks}");
         Some(Readiness::available(message))
+    }
+
+    /// The recorded `Ready` while the agents have not been polled, as after a restart of the operator. Only
+    /// they report how full the volumes are.
+    fn ready_before_poll(&self) -> Option<&Condition> {
+        let (pass, postgres) = (self.pass, self.pass.postgres);
+        let is_unpolled = self.reading.is_none() && runner::agent_image(pass).is_some();
+        let ready = postgres.recorded.condition(ConditionType::Ready)?;
+        (is_unpolled && ready.observed_generation == postgres.generation).then_some(ready)
     }
 
     fn rejected_setting(&self) -> Option<RootCause> {
