@@ -41,6 +41,10 @@ impl ClusterReader {
         }
     }
 
+    pub(crate) fn pull_secrets(&self) -> &[String] {
+        &self.settings.pull_secrets
+    }
+
     /// The cluster for a pass that has observed the children and the pods of its object.
     ///
     /// # Errors

@@ -37,11 +37,12 @@ use crate::{
     protocols::Pollers,
     queue::{Queue, Urgency},
     rate_limit::RateLimit,
+    unwatched::Unwatched,
 };
 
 /// Time for running passes to end at a shutdown. It is enough for several calls. The next leader
 /// repeats a pass that is interrupted.
-const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 /// Interval of the heartbeat while there is nothing to do.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 /// Longest time without a heartbeat. The loop waits only for its own queue, so it hangs then.
@@ -56,6 +57,7 @@ pub(crate) struct Context {
     pub(crate) informers: Arc<Informers>,
     pub(crate) queues: Arc<Queues>,
     pub(crate) pollers: Arc<Pollers>,
+    pub(crate) unwatched: Arc<Unwatched>,
     pub(crate) settings: Settings,
     pub(crate) cluster: Arc<ClusterReader>,
     pub(crate) metrics: Metrics,
@@ -76,6 +78,7 @@ impl Context {
             overload: Overload::default(),
             informers: Arc::default(),
             pollers: Arc::new(Pollers::new(&queues)),
+            unwatched: Arc::new(Unwatched::new(&queues)),
             queues,
             settings,
             cluster: Arc::default(),
@@ -118,7 +121,7 @@ enum Outcome {
     /// There is nothing to do until something changes.
     Done,
     /// There is nothing to do until this time.
-    WakeAt(Timestamp, Urgency),
+    WakeAt(Instant, Urgency),
     /// The pass must wait for the informers, for a poller or for the rate limit.
     Wait {
         until: Instant,
@@ -235,7 +238,7 @@ impl<K: Primary> Controller<K> {
             Outcome::Done => queue.reset_retries(key),
             Outcome::WakeAt(at, urgency) => {
                 queue.reset_retries(key);
-                queue.add_at(key.clone(), instant(at, Timestamp::now()), urgency);
+                queue.add_at(key.clone(), at, urgency);
             }
             // The change that the pass waits for wakes the object earlier.
             Outcome::Wait { until } => queue.add_at(key.clone(), until, Urgency::Prompt),

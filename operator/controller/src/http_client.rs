@@ -14,6 +14,8 @@ use tokio::{
     net::TcpStream,
 };
 
+use crate::kept_connections::KeptConnections;
+
 /// Largest body. A broker describes a thousand queues in about one megabyte.
 const BODY_MAX: usize = 8 << 20;
 
@@ -22,6 +24,9 @@ pub(crate) struct Answer {
     pub(crate) status: StatusCode,
     pub(crate) body: Bytes,
 }
+
+/// By host, and by what is asked. Questions that are asked at the same time need a connection each.
+pub(crate) type Connections = KeptConnections<(String, &'static str), Connection>;
 
 /// A connection. It is closed when it is dropped.
 #[derive(Debug)]

@@ -3,7 +3,7 @@
 //! 1. [Watches](informers) keep objects in memory and put the objects that a change affects into
 //!    the [queues](queue).
 //! 2. A [controller] for each kind takes an object from its queue, [observes](observe) what the
-//!    plan needs, [applies](apply) the planned writes and [reports](report) the status.
+//!    plan needs, also [what no watch reports](unwatched), [applies](apply) the planned writes and [reports](report) the status.
 //! 3. [Pollers](pollers) read the state of data services in the background, over their
 //!    [protocols].
 
@@ -22,6 +22,7 @@ mod fake_api_server;
 mod gauges;
 mod http_client;
 mod informers;
+mod kept_connections;
 mod key;
 mod kinds;
 mod lease;
@@ -37,6 +38,7 @@ mod release_metrics;
 mod report;
 mod statistics;
 mod untyped;
+mod unwatched;
 
 pub use args::Args;
 pub use operator::Operator;

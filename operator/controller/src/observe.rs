@@ -1,14 +1,14 @@
 //! Reads everything that the plan for an object needs, without interpretation.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
 use anyhow::Context as _;
-use futures::{StreamExt as _, TryStreamExt as _, future::join3, stream};
-use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Secret};
+use futures::future::join3;
+use k8s_openapi::api::core::v1::Pod;
 use kube::{Client, api::ListParams};
 use orlop_crds::Restore;
 use orlop_plan::{
-    Entropy, Kind, Object, ObjectName, Observed, Owner, Reconcile as _, Reconciler, Surroundings,
+    Entropy, Kind, ObjectName, Observed, Owner, Reconcile as _, Reconciler, Surroundings,
     application_of, pod_owners,
 };
 
@@ -20,11 +20,10 @@ use crate::{
     informers::{Informers, Watched},
     key::{ObjectKey, Reader},
     kinds::Primary,
-    untyped::{self, get},
+    untyped,
+    unwatched::Read,
 };
 
-/// Objects that one pass reads from the API server at the same time.
-const READS_MAX: usize = 8;
 /// Pods in one answer of the API server, which is less than one megabyte.
 const PODS_PER_PAGE: u32 = 100;
 
@@ -32,7 +31,7 @@ const PODS_PER_PAGE: u32 = 100;
 ///
 /// The informers have most of it, and the pollers have the state of data services. Only events,
 /// Secrets, PersistentVolumeClaims, the ConfigMaps of users, the pods of other owners and nodes are
-/// read from the API server.
+/// read from the API server. The Secrets, claims and ConfigMaps come from `earlier` if it has them.
 ///
 /// # Errors
 /// An object that cannot be read. Without a Secret the plan would create new credentials.
@@ -40,7 +39,8 @@ pub(crate) async fn observe<K: Primary>(
     object: &K,
     reconciler: &Reconciler<'_, K>,
     context: &Context,
-) -> anyhow::Result<Observed> {
+    earlier: Option<Read>,
+) -> anyhow::Result<(Observed, Read)> {
     let Context {
         client,
         informers,
@@ -57,7 +57,7 @@ pub(crate) async fn observe<K: Primary>(
         uid: object.meta().uid.as_deref().unwrap_or_default(),
     };
 
-    let references = reconciler.references();
+    let mut references = reconciler.references();
     queues.set_references(&reader, references.clone());
     let children = K::CHILDREN.iter();
     let children = children.flat_map(|kind| informers.of_owner(*kind, &owner));
@@ -72,15 +72,19 @@ pub(crate) async fn observe<K: Primary>(
     };
     add_surroundings(&mut observed, object, informers);
     observed.cluster = context.cluster.read(&observed).await?;
-    for name in references {
-        if let Some(object) = informers.get(name.kind, &ObjectKey::named(&name, namespace)) {
+    for name in &references {
+        if let Some(object) = informers.get(name.kind, &ObjectKey::named(name, namespace)) {
             observed.add(object, &owner);
         }
     }
     let mut unwatched = reconciler.unwatched(&observed);
     unwatched.extend(reconciler.recorded_secrets());
-    for object in read_all(client, namespace, unwatched).await? {
-        observed.add(object, &owner);
+    // The passes that write them wake their readers.
+    references.extend(unwatched.iter().cloned());
+    queues.set_references(&reader, references);
+    let read = Read::of(client, namespace, unwatched, earlier).await?;
+    for object in &read.objects {
+        observed.add(object.clone(), &owner);
     }
     let needs = reconciler.needs(&observed);
     let certificate = needs.certificate.map(certificate::generate).transpose();
@@ -99,7 +103,7 @@ pub(crate) async fn observe<K: Primary>(
     )
     .await;
     observed.snapshots = pollers.snapshots(&reader, needs.sources);
-    Ok(observed)
+    Ok((observed, read))
 }
 
 fn add_surroundings<K: Primary>(observed: &mut Observed, object: &K, informers: &Informers) {
@@ -163,40 +167,6 @@ async fn pods_with_claims(client: &Client, namespace: &str) -> Result<Vec<Pod>, 
             None => return Ok(pods),
         }
     }
-}
-
-/// Reads objects by name from the API server. Missing objects are left out.
-async fn read_all(
-    client: &Client,
-    namespace: &str,
-    names: BTreeSet<ObjectName>,
-) -> Result<Vec<Object>, CallError> {
-    let reads = names.into_iter().map(|name| read(client, namespace, name));
-    let objects: Vec<_> = stream::iter(reads)
-        .buffered(READS_MAX)
-        .try_collect()
-        .await?;
-    Ok(objects.into_iter().flatten().collect())
-}
-
-async fn read(
-    client: &Client,
-    namespace: &str,
-    ObjectName { kind, name }: ObjectName,
-) -> Result<Option<Object>, CallError> {
-    Ok(match kind {
-        Kind::ConfigMap => get::<ConfigMap>(client, namespace, &name)
-            .await?
-            .map(Object::from),
-        Kind::PersistentVolumeClaim => get::<PersistentVolumeClaim>(client, namespace, &name)
-            .await?
-            .map(Object::from),
-        Kind::Secret => get::<Secret>(client, namespace, &name)
-            .await?
-            .map(Object::from),
-        // All other kinds are watched.
-        _ => None,
-    })
 }
 
 fn of_owner<T: Watched>(informers: &Informers, owner: &Owner<'_>) -> Vec<T> {

@@ -40,17 +40,9 @@ pub(crate) trait Poll: Source {
     /// `last`: reading of the last successful poll.
     fn read(
         &self,
+        kept: &mut Self::Kept,
         last: Option<Self::Reading>,
     ) -> impl Future<Output = Result<Self::Reading, ReadFailure>> + Send;
-
-    /// Like [`Self::read`], with what the last poll has left.
-    fn read_with(
-        &self,
-        _kept: &mut Self::Kept,
-        last: Option<Self::Reading>,
-    ) -> impl Future<Output = Result<Self::Reading, ReadFailure>> + Send {
-        self.read(last)
-    }
 }
 
 /// The pollers of one type of source.
@@ -231,7 +223,7 @@ async fn run<S: Poll>(pollers: Arc<Shared<S>>, source: S, poll_now: Arc<Notify>)
     let mut kept = S::Kept::default();
     loop {
         let started = Timestamp::now();
-        let poll = source.read_with(&mut kept, pollers.last(&source));
+        let poll = source.read(&mut kept, pollers.last(&source));
         let result = timeout(S::TIMEOUT, poll).await.unwrap_or_else(|_| {
             let message = format!("no answer within {} s", S::TIMEOUT.as_secs());
             Err(ReadFailure::Unreachable(message))

@@ -1,8 +1,10 @@
 //! One pass over one object.
 
 use jiff::{SignedDuration, Timestamp};
+use orlop_crds::CommonStatus as _;
 use orlop_plan::{
-    Action, Failure, ObjectName, Observed, Owner, Plan, Reconciler, adds_owner_reference,
+    Action, Failure, Kind, ObjectName, Observed, Owner, Plan, Reconciler, Write,
+    adds_owner_reference,
 };
 use tokio::time::Instant;
 
@@ -23,23 +25,18 @@ use crate::{
 /// poll.
 const POLL_WAIT_MAX: SignedDuration = SignedDuration::from_secs(6);
 
-/// Interval of the passes of an object that needs objects which are not watched, such as Secrets
-/// and the ConfigMaps of users. After this time, a deleted Secret is restored and a changed value
-/// is released.
-const UNWATCHED_INTERVAL: SignedDuration = SignedDuration::from_secs(15);
-
 impl<K: Primary> Controller<K> {
     pub(super) async fn pass(&self, key: &ObjectKey) -> Outcome {
-        let context = &self.context;
+        let (context, reader) = (&self.context, (K::KIND, key.clone()));
         let turn = context.informers.division.turn(&key.namespace);
         let object = context.informers.store::<K>().get(key);
         // Kubernetes deletes the children of a deleted object by their owner references.
         let object = object.filter(|object| object.meta().deletion_timestamp.is_none());
         let Some(object) = object.filter(|_| turn != Turn::Other) else {
-            let reader = (K::KIND, key.clone());
             self.recent().remove(key);
             context.queues.set_references(&reader, Vec::new());
             context.pollers.forget(&reader);
+            context.unwatched.forget(&reader);
             return Outcome::Done;
         };
         if let Turn::Later(until) = turn {
@@ -49,37 +46,64 @@ impl<K: Primary> Controller<K> {
             return Outcome::Wait { until };
         }
         let reconciler = Reconciler::new(&*object, &context.settings);
-        match observe(&*object, &reconciler, context).await {
-            // The stores drop the objects of a namespace that has moved away, so some may be missing.
-            _ if context.informers.division.turn(&key.namespace) != turn => Outcome::Stale,
-            Ok(observed) => self.act(key, &object, &reconciler, &observed).await,
-            Err(error) => Outcome::Error(error.into()),
+        let mut earlier = context.unwatched.reusable(&reader);
+        loop {
+            let (observed, read) =
+                match observe(&*object, &reconciler, context, earlier.take()).await {
+                    // The stores drop the objects of a namespace that has moved away, so some may be missing.
+                    _ if context.informers.division.turn(&key.namespace) != turn => {
+                        return Outcome::Stale;
+                    }
+                    Ok(observation) => observation,
+                    Err(error) => return Outcome::Error(error.into()),
+                };
+            let now = Timestamp::now();
+            let plan = reconciler.plan(&observed, now);
+            let only_reports = plan.writes.is_empty() && plan.actions.is_empty();
+            // Only what was read in this pass may lead to a change.
+            if read.is_reused && !(only_reports && object.status() == Some(&plan.status)) {
+                continue;
+            }
+            let is_at_rest = only_reports && plan.status.is_ready();
+            let routine_at = context
+                .unwatched
+                .next_pass(context, &reader, read, is_at_rest);
+            return self
+                .act(key, &object, &observed, plan, now, routine_at)
+                .await;
         }
     }
 
-    /// Plans, applies and reports.
+    /// Applies and reports.
     async fn act(
         &self,
         key: &ObjectKey,
         object: &K,
-        reconciler: &Reconciler<'_, K>,
         observed: &Observed,
+        plan: Plan<K::Status>,
+        now: Timestamp,
+        routine_at: Option<Instant>,
     ) -> Outcome {
-        let now = Timestamp::now();
         let Plan {
             writes,
             actions,
             mut status,
             wake_at,
             mut notices,
-        } = reconciler.plan(observed, now);
-
+        } = plan;
+        let targets = writes.iter().map(Write::target);
+        let values = targets.filter(|target| matches!(target.kind, Kind::ConfigMap | Kind::Secret));
+        let values: Vec<_> = values.collect();
         let writer = self.writer(object, key);
         let Applied { effects, result } = if adds_owner_reference(&writes, observed) {
             writer.apply_for_live_owner(K::KIND, writes).await
         } else {
             writer.apply_all(writes).await
         };
+        // No watch tells a service that the binding of its database has changed.
+        for name in values.iter().filter(|_| !effects.is_empty()) {
+            self.context.queues.add_readers(&key.namespace, name);
+        }
         let failed_write = match result {
             Ok(()) => None,
             Err(Stop::Failed(failure)) => Some(failure),
@@ -101,10 +125,9 @@ impl<K: Primary> Controller<K> {
             (Some(error), _) => Outcome::Error(error.into()),
             (None, Some(failure)) => Outcome::Failed(failure),
             (None, None) => {
-                let is_polled = !reconciler.unwatched(observed).is_empty();
-                let next = is_polled.then(|| now + UNWATCHED_INTERVAL);
                 let urgency = wake_at.map_or(Urgency::Routine, |_| Urgency::Prompt);
-                let wake_at = wake_at.into_iter().chain(next).min();
+                let wake_at = wake_at.map(|at| super::instant(at, Timestamp::now()));
+                let wake_at = wake_at.into_iter().chain(routine_at).min();
                 wake_at.map_or(Outcome::Done, |at| Outcome::WakeAt(at, urgency))
             }
         };

@@ -21,8 +21,10 @@ use orlop_crds::EnvironmentNamespace;
 use orlop_plan::labels;
 use tokio::{sync::watch as channel, time::Instant};
 
+use crate::controller::SHUTDOWN_TIMEOUT;
+
 /// Time that the previous operator of a namespace gets to end its running passes, as at a shutdown.
-const HANDOVER: Duration = Duration::from_secs(10);
+const HANDOVER: Duration = SHUTDOWN_TIMEOUT;
 /// Pause of an object whose namespace is not complete yet. A list of all kinds takes about that long.
 const INCOMPLETE_PAUSE: Duration = Duration::from_secs(1);
 

@@ -75,7 +75,7 @@ impl Queues {
         }
     }
 
-    pub(super) fn add_readers(&self, namespace: &str, target: &ObjectName) {
+    pub(crate) fn add_readers(&self, namespace: &str, target: &ObjectName) {
         let all = self.references();
         // No object has an empty name, so the kind does not matter.
         let following = all.range((ObjectKey::new(namespace, ""), target.kind)..);

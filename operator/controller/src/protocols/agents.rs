@@ -16,32 +16,39 @@ use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use super::Perform;
-use crate::{http_client::Connection, pollers::Poll};
+use crate::{
+    http_client::{Connection, Connections},
+    pollers::Poll,
+};
 
 /// An agent answers from memory.
 const DEADLINE: Duration = Duration::from_secs(3);
 
 impl Poll for AgentsSource {
-    type Kept = ();
+    type Kept = Connections;
 
     const INTERVAL: Duration = Duration::from_secs(2);
     const TIMEOUT: Duration = Duration::from_secs(5);
 
-    async fn read(&self, _last: Option<AgentsReading>) -> Result<AgentsReading, ReadFailure> {
+    async fn read(
+        &self,
+        kept: &mut Self::Kept,
+        _last: Option<AgentsReading>,
+    ) -> Result<AgentsReading, ReadFailure> {
+        let kept = &*kept;
         let nodes = self.nodes.iter().map(|(index, address)| async move {
-            let status: NodeStatus = poll(&address.to_string(), STATUS_PATH, None).await?;
+            let status: NodeStatus = poll(kept, &address.to_string(), STATUS_PATH, None).await?;
             Some((*index, status.state))
         });
         let host = self.store.as_deref();
-        let store = host.map(|host| poll(host, STATUS_PATH, None));
+        let store = host.map(|host| poll(kept, host, STATUS_PATH, None));
         let search = host.zip(self.search.as_ref());
         let answer = search.map(|(host, (search, password))| {
-            poll(host, SEARCH_PATH, Some((json!(search), password)))
+            poll(kept, host, SEARCH_PATH, Some((json!(search), password)))
         });
-        let volumes = self
-            .volumes
-            .iter()
-            .map(|host| async move { Some((host.clone(), poll(host, STATUS_PATH, None).await?)) });
+        let volumes = self.volumes.iter().map(|host| async move {
+            Some((host.clone(), poll(kept, host, STATUS_PATH, None).await?))
+        });
         let (volumes, nodes, store, answer) = tokio::join!(
             join_all(volumes),
             join_all(nodes),
@@ -60,7 +67,7 @@ impl Poll for AgentsSource {
 impl Perform for AgentTask {
     async fn perform(&self) -> anyhow::Result<()> {
         let command = Some((json!(self.argument), &self.password));
-        let sent = ask::<IgnoredAny>(&self.host, self.path, command).await;
+        let sent = ask::<IgnoredAny>(&Connections::default(), &self.host, self.path, command).await;
         let sent = sent
             .map(drop)
             .map_err(|failure| anyhow!("the agent {failure}"));
@@ -70,31 +77,38 @@ impl Perform for AgentTask {
 
 /// `None` without an answer. The state of the agent's pod contains the cause.
 async fn poll<T: DeserializeOwned>(
+    kept: &Connections,
     host: &str,
-    path: &str,
+    path: &'static str,
     command: Option<(Value, &Password)>,
 ) -> Option<T> {
     let failed =
         |error: &ReadFailure| tracing::debug!(host, path, %error, "failed to poll an agent");
-    ask(host, path, command).await.inspect_err(failed).ok()
+    ask(kept, host, path, command)
+        .await
+        .inspect_err(failed)
+        .ok()
 }
 
 async fn ask<T: DeserializeOwned>(
+    kept: &Connections,
     host: &str,
-    path: &str,
+    path: &'static str,
     command: Option<(Value, &Password)>,
 ) -> Result<T, ReadFailure> {
-    let exchange = async {
-        let mut connection = Connection::open(host, HEALTH_PORT, None).await?;
-        match &command {
+    let command = command.as_ref();
+    let exchange = |mut connection: Connection| async move {
+        let answer = match command {
             Some((body, password)) => {
-                let mut connection = connection.with_token(password.reveal());
-                connection.ask(&Method::POST, path, Some(body)).await
+                connection = connection.with_token(password.reveal());
+                connection.ask(&Method::POST, path, Some(body)).await?
             }
-            None => connection.ask(&Method::GET, path, None).await,
-        }
+            None => connection.ask(&Method::GET, path, None).await?,
+        };
+        Ok((connection, answer))
     };
-    let answer = timeout(DEADLINE, exchange).await;
+    let open = || Connection::open(host, HEALTH_PORT, None);
+    let answer = timeout(DEADLINE, kept.ask((host.to_owned(), path), open, exchange)).await;
     let answer = answer.map_err(|elapsed| ReadFailure::Unreachable(elapsed.to_string()))??;
     if answer.status != StatusCode::OK {
         return Err(ReadFailure::Failed(format!("status {}", answer.status)));

@@ -17,7 +17,11 @@ impl Poll for CacheProxiesSource {
     const KEEPS_SNAPSHOT: bool = true;
 
     /// Proxies without an answer are left out. The state of their pods contains the cause.
-    async fn read(&self, _last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
+    async fn read(
+        &self,
+        (): &mut (),
+        _last: Option<Self::Reading>,
+    ) -> Result<Self::Reading, ReadFailure> {
         let ask =
             |address: &SocketAddr| pods::read(*address, "/metrics", |body| Ok(conflicts(body)));
         let answers = join_all(self.0.iter().map(ask)).await;

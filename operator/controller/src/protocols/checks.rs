@@ -35,7 +35,11 @@ impl Poll for ChecksSource {
     /// Results stay known when the release adds another check.
     const KEEPS_SNAPSHOT: bool = true;
 
-    async fn read(&self, last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
+    async fn read(
+        &self,
+        (): &mut (),
+        last: Option<Self::Reading>,
+    ) -> Result<Self::Reading, ReadFailure> {
         let last = last.unwrap_or_default();
         let results = run(self, &last).await;
         Ok(results.following(Some(&last)))

@@ -16,7 +16,7 @@ impl Poll for DeniedPort {
     const INTERVAL: Duration = Duration::from_secs(10);
     const TIMEOUT: Duration = Duration::from_secs(5);
 
-    async fn read(&self, _last: Option<bool>) -> Result<bool, ReadFailure> {
+    async fn read(&self, (): &mut (), _last: Option<bool>) -> Result<bool, ReadFailure> {
         let connected = timeout(CONNECT_WITHIN, TcpStream::connect(self.0)).await;
         Ok(matches!(connected, Ok(Ok(_))))
     }

@@ -36,11 +36,7 @@ impl Poll for JobQueuesSource {
     /// The host changes with each failover of a cache.
     const KEEPS_SNAPSHOT: bool = true;
 
-    async fn read(&self, last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
-        self.read_with(&mut None, last).await
-    }
-
-    async fn read_with(
+    async fn read(
         &self,
         kept: &mut Self::Kept,
         last: Option<Self::Reading>,

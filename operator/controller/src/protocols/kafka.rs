@@ -24,13 +24,18 @@ const CONNECT_DEADLINE: Duration = Duration::from_secs(1);
 const COMMAND_DEADLINE: Duration = Duration::from_secs(12);
 
 impl Poll for KafkaSource {
+    /// Each poll connects again, which is how it finds the other agent after the loss of a zone.
     type Kept = ();
 
     const INTERVAL: Duration = Duration::from_secs(1);
     /// The agent asks Kafka several questions, and waits two seconds for one that a lost node got.
     const TIMEOUT: Duration = Duration::from_secs(6);
 
-    async fn read(&self, last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
+    async fn read(
+        &self,
+        (): &mut (),
+        last: Option<Self::Reading>,
+    ) -> Result<Self::Reading, ReadFailure> {
         let state = call(self, StateRequest::PATH, &json!(self.request)).await?;
         Ok(KafkaReading::after(last, state, Timestamp::now()))
     }

@@ -17,25 +17,29 @@ use super::{
     Perform,
     valkey::{
         connection::{REFUSED, connect},
-        nodes::{self, NODE_DEADLINE, Nodes},
+        nodes::{self, Connections, NODE_DEADLINE, Nodes},
     },
 };
 use crate::pollers::Poll;
 
 impl Poll for ReplicatedSource {
-    type Kept = ();
+    type Kept = Connections;
 
     const INTERVAL: Duration = ValkeySource::INTERVAL;
     const TIMEOUT: Duration = ValkeySource::TIMEOUT;
 
-    async fn read(&self, last: Option<Reading>) -> Result<Reading, ReadFailure> {
+    async fn read(
+        &self,
+        kept: &mut Self::Kept,
+        last: Option<Reading>,
+    ) -> Result<Reading, ReadFailure> {
         let has_gone_silent = |new: &Reading| {
             last.as_ref().is_some_and(|last| {
                 nodes::has_gone_silent(&last.nodes, &new.nodes)
                     || nodes::has_gone_silent(&last.sentinels, &new.sentinels)
             })
         };
-        Ok(nodes::confirmed(has_gone_silent, || read(self)).await)
+        Ok(nodes::confirmed(has_gone_silent, || read(self, kept)).await)
     }
 }
 
@@ -48,7 +52,8 @@ impl Perform for ReplicatedTask {
             formation,
             action,
         } = self;
-        let step = replicated::step(shape, &read(source).await, formation.as_ref());
+        let fresh = read(source, &Connections::default()).await;
+        let step = replicated::step(shape, &fresh, formation.as_ref());
         if !step.actions.contains(action) {
             tracing::debug!(%action, "the command is no longer due");
             return Ok(());
@@ -62,10 +67,10 @@ impl Perform for ReplicatedTask {
     }
 }
 
-async fn read(source: &ReplicatedSource) -> Reading {
+async fn read(source: &ReplicatedSource, kept: &Connections) -> Reading {
     let (nodes, sentinels) = futures::join!(
-        nodes::read(&source.nodes, ask_node),
-        nodes::read(&source.sentinels, ask_sentinel)
+        nodes::read(&source.nodes, kept, ask_node),
+        nodes::read(&source.sentinels, kept, ask_sentinel)
     );
     Reading {
         nodes: note_ends(nodes),

@@ -21,7 +21,11 @@ impl Poll for WorkersSource {
     /// The source changes with the pods, but the duration of jobs stays known.
     const KEEPS_SNAPSHOT: bool = true;
 
-    async fn read(&self, last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
+    async fn read(
+        &self,
+        (): &mut (),
+        last: Option<Self::Reading>,
+    ) -> Result<Self::Reading, ReadFailure> {
         let turn = Timestamp::now().as_second() / Self::INTERVAL.as_secs().cast_signed();
         let reading = read(self, turn.unsigned_abs()).await;
         Ok(reading.following(last.as_ref(), Timestamp::now(), |pod| self.has(pod)))

@@ -289,6 +289,9 @@ fn each_failure_has_its_own_reason() {
     let mut simulation = Simulation::settled();
     simulation.fails(ReadFailure::Unreachable("port 15672: refused".to_owned()));
     assert_eq!(simulation.next_ready().0, Reason::Unreachable);
+    // The next answer causes a pass, so none is needed before the cause becomes a stall.
+    let soon = simulation.now + SignedDuration::from_secs(15);
+    assert!(simulation.plan().wake_at.is_none_or(|at| at > soon));
 
     let mut simulation = Simulation::settled();
     simulation.server.queues.get_mut("parcels").unwrap().kind = "classic".to_owned();

@@ -15,9 +15,9 @@ use super::{REQUESTS_AT_ONCE, rest, urgent::Urgent};
 
 const BROKERS: u32 = 200;
 const REPORTED_WITHIN: Duration = Duration::from_mins(10);
-/// Requests in a second that a broker and its pool may make at rest. A broker whose poll fails gets a pass
-/// every few seconds, and each pass reads its Secrets. That makes a little more than one.
-const REST_REQUESTS_MAX: f64 = 1.5;
+/// Requests in a second that a broker and its pool may make at rest. They read their six Secrets every 15
+/// seconds.
+const REST_REQUESTS_MAX: f64 = 0.45;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "takes ten minutes: cargo xtask soak fleet"]

@@ -37,7 +37,7 @@ impl Poll for MongoDbSource {
     const INTERVAL: Duration = Duration::from_secs(2);
     const TIMEOUT: Duration = Duration::from_secs(6);
 
-    async fn read(&self, _last: Option<Reading>) -> Result<Reading, ReadFailure> {
+    async fn read(&self, (): &mut (), _last: Option<Reading>) -> Result<Reading, ReadFailure> {
         let running = self.nodes.iter().filter_map(|node| Some((node, node.ip?)));
         let (routers, members): (Vec<_>, Vec<_>) =
             running.partition(|(node, _)| node.part == Part::Routers);

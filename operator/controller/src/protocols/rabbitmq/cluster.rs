@@ -16,6 +16,7 @@ use orlop_plan::{
 use serde::Deserialize;
 
 use super::{counted, declared, get, management, metrics, within};
+use crate::http_client::Connections;
 
 /// Entries of a queue's log by which a member may be behind and still count as in sync. The nodes are not
 /// read at the same instant, and a member catches up with so many in less than a second.
@@ -46,6 +47,7 @@ type Texts<'a> = BTreeMap<&'a str, String>;
 
 pub(super) async fn read(
     source: &RabbitMqSource,
+    kept: &Connections,
     last: &BrokerReading,
 ) -> Result<BrokerReading, ReadFailure> {
     let families = [&metrics::FAMILIES[..], &[metrics::RAFT]].concat();
@@ -53,7 +55,7 @@ pub(super) async fn read(
     let answers = join_all(
         hosts
             .clone()
-            .map(|host| within(counted(source, host, &families))),
+            .map(|host| within(counted(source, kept, host, &families))),
     )
     .await;
     let answers = hosts.zip(answers);
@@ -62,8 +64,10 @@ pub(super) async fn read(
         .collect();
     // Without any answer, the Service reports the cause.
     let host = answered.first().map_or(&*source.host, |(host, _)| host);
-    let (reading, listed) =
-        futures::join!(within(declared(source, host)), within(list(source, host)));
+    let (reading, listed) = futures::join!(
+        within(declared(source, kept, host)),
+        within(list(source, kept, host))
+    );
     let (mut reading, texts) = (reading?, answered.into_iter().collect());
     add_statistics(&mut reading, &texts, last);
     match listed {
@@ -83,13 +87,18 @@ pub(super) async fn read(
 /// These calls ask all nodes. They hang for up to a minute after a node was cut off.
 async fn list(
     source: &RabbitMqSource,
+    kept: &Connections,
     host: &str,
 ) -> Result<(Vec<ListedNode>, Vec<ListedQueue>), ReadFailure> {
-    let mut connection = management(source, host).await?;
-    let nodes = get(&mut connection, "/api/nodes?columns=name,running").await?;
-    let queues =
-        "/api/queues?disable_stats=true&columns=vhost,name,type,durable,exclusive,node,members";
-    Ok((nodes, get(&mut connection, queues).await?))
+    let ask = |mut connection| async move {
+        let nodes = get(&mut connection, "/api/nodes?columns=name,running").await?;
+        let queues =
+            "/api/queues?disable_stats=true&columns=vhost,name,type,durable,exclusive,node,members";
+        let queues = get(&mut connection, queues).await?;
+        Ok((connection, (nodes, queues)))
+    };
+    kept.ask((host.to_owned(), "nodes"), || management(source, host), ask)
+        .await
 }
 
 fn add_statistics(reading: &mut BrokerReading, texts: &Texts<'_>, last: &BrokerReading) {

@@ -11,6 +11,7 @@ use super::{
     definitions::{self, DefinedPolicy, DefinedQueue},
     encoded, get, management,
 };
+use crate::http_client::{Connection, Connections};
 
 /// With its metrics collector switched off, a broker has the lengths only with `enable_queue_totals`.
 const QUERY: &str = "enable_queue_totals=true&columns=vhost,name,type,durable,arguments,consumers,\
@@ -31,10 +32,23 @@ struct Totals {
     ack: Option<u64>,
 }
 
-pub(super) async fn read(source: &RabbitMqSource) -> Result<BrokerReading, ReadFailure> {
+pub(super) async fn read(
+    source: &RabbitMqSource,
+    kept: &Connections,
+) -> Result<BrokerReading, ReadFailure> {
+    let (key, open) = ((source.host.clone(), "queues"), || {
+        management(source, &source.host)
+    });
+    kept.ask(key, open, |connection| ask(source, connection))
+        .await
+}
+
+async fn ask(
+    source: &RabbitMqSource,
+    mut connection: Connection,
+) -> Result<(Connection, BrokerReading), ReadFailure> {
     let root = source.external.as_ref().map_or("", |it| &it.path);
     let vhost = encoded(&source.vhost);
-    let mut connection = management(source, &source.host).await?;
     let queues = format!("{root}/api/queues/{vhost}?{QUERY}");
     let queues: Vec<ListedQueue> = get(&mut connection, &queues).await.map_err(without_body)?;
     let policies = format!("{root}/api/policies/{vhost}");
@@ -54,14 +68,15 @@ pub(super) async fn read(source: &RabbitMqSource) -> Result<BrokerReading, ReadF
         };
         (name, queue)
     });
-    Ok(BrokerReading {
+    let reading = BrokerReading {
         policies: policies
             .into_iter()
             .map(|it| (it.name, it.policy))
             .collect(),
         queues: queues.collect(),
         ..BrokerReading::default()
-    })
+    };
+    Ok((connection, reading))
 }
 
 /// A user chooses the address and reads the status. The answer of a server that only the operator can

@@ -29,7 +29,7 @@ use serde_json::{Value, json};
 use self::definitions::Definitions;
 use super::{Perform, Refusal};
 use crate::{
-    http_client::{Answer, Connection},
+    http_client::{Answer, Connection, Connections},
     pollers::Poll,
 };
 
@@ -43,7 +43,7 @@ const MEMBER_DEADLINE: Duration = Duration::from_secs(20);
 const QUOTED_CHARS_MAX: usize = 300;
 
 impl Poll for RabbitMqSource {
-    type Kept = ();
+    type Kept = Connections;
 
     /// The scaler and the statistics of the broker have the same interval.
     const INTERVAL: Duration = Duration::from_secs(1);
@@ -55,14 +55,18 @@ impl Poll for RabbitMqSource {
         Self::INTERVAL * if self.external.is_some() { 2 } else { 1 }
     }
 
-    async fn read(&self, last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
+    async fn read(
+        &self,
+        kept: &mut Self::Kept,
+        last: Option<Self::Reading>,
+    ) -> Result<Self::Reading, ReadFailure> {
         let last = last.unwrap_or_default();
         let mut reading = if self.external.is_some() {
-            within(external::read(self)).await?
+            within(external::read(self, kept)).await?
         } else if self.nodes.is_empty() {
-            read(self).await?
+            read(self, kept).await?
         } else {
-            Box::pin(cluster::read(self, &last)).await?
+            Box::pin(cluster::read(self, kept, &last)).await?
         };
         reading.history = last.history;
         reading.record(Timestamp::now());
@@ -80,11 +84,11 @@ impl Perform for RabbitMqTask {
 ///
 /// # Errors
 /// A failed call. The text does not change while the cause is the same.
-async fn read(source: &RabbitMqSource) -> Result<BrokerReading, ReadFailure> {
+async fn read(source: &RabbitMqSource, kept: &Connections) -> Result<BrokerReading, ReadFailure> {
     within(async {
         let (declared, counted) = futures::join!(
-            declared(source, &source.host),
-            counted(source, &source.host, &metrics::FAMILIES)
+            declared(source, kept, &source.host),
+            counted(source, kept, &source.host, &metrics::FAMILIES)
         );
         let (mut reading, counted) = (declared?, counted?);
         for (name, statistics) in metrics::parse(&counted) {
@@ -170,38 +174,56 @@ async fn get<T: DeserializeOwned>(
     parse(&connection.ask(&Method::GET, path, None).await?)
 }
 
-async fn declared(source: &RabbitMqSource, host: &str) -> Result<BrokerReading, ReadFailure> {
-    let mut connection = management(source, host).await?;
-    let definitions: Definitions = get(&mut connection, "/api/definitions").await?;
-    let mut reading = definitions.reading(&source.vhost);
-    let answer = connection
-        .ask(&Method::GET, "/api/health/checks/alarms", None)
-        .await?;
-    reading.alarms = alarms(&answer)?;
-    Ok(reading)
+async fn declared(
+    source: &RabbitMqSource,
+    kept: &Connections,
+    host: &str,
+) -> Result<BrokerReading, ReadFailure> {
+    let ask = |mut connection| async move {
+        let definitions: Definitions = get(&mut connection, "/api/definitions").await?;
+        let mut reading = definitions.reading(&source.vhost);
+        let answer = connection
+            .ask(&Method::GET, "/api/health/checks/alarms", None)
+            .await?;
+        reading.alarms = alarms(&answer)?;
+        Ok((connection, reading))
+    };
+    kept.ask(
+        (host.to_owned(), "definitions"),
+        || management(source, host),
+        ask,
+    )
+    .await
 }
 
 /// The metrics of one node, as text.
 async fn counted(
     source: &RabbitMqSource,
+    kept: &Connections,
     host: &str,
     families: &[&str],
 ) -> Result<String, ReadFailure> {
-    let mut connection = Connection::open(host, PROMETHEUS_PORT, None).await?;
     let families: Vec<_> = families
         .iter()
         .map(|family| format!("&family={family}"))
         .collect();
-    let path = format!(
+    let path = &format!(
         "/metrics/detailed?vhost={}{}",
         encoded(&source.vhost),
         families.concat()
     );
-    let answer = connection.ask(&Method::GET, &path, None).await?;
-    if !answer.status.is_success() {
-        return Err(failure(&answer));
-    }
-    Ok(String::from_utf8_lossy(&answer.body).into_owned())
+    let ask = |mut connection: Connection| async move {
+        let answer = connection.ask(&Method::GET, path, None).await?;
+        if !answer.status.is_success() {
+            return Err(failure(&answer));
+        }
+        Ok((
+            connection,
+            String::from_utf8_lossy(&answer.body).into_owned(),
+        ))
+    };
+    let open = || Connection::open(host, PROMETHEUS_PORT, None);
+    kept.ask((host.to_owned(), "metrics"), open, ask).await
 }
 
 /// The check answers 503 with a list while there are alarms.

@@ -152,11 +152,11 @@ fn commands() -> [Action; 5] {
 #[tokio::test]
 #[ignore = "needs a RabbitMQ: ORLOP_TEST_RABBITMQ"]
 async fn commands_have_the_same_effect_once_and_twice() {
-    let broker = real_broker();
+    let (broker, kept) = (real_broker(), Connections::default());
     for action in commands().iter().chain(&commands()) {
         perform(&broker, action).await.unwrap();
     }
-    let reading = read(&broker).await.unwrap();
+    let reading = read(&broker, &kept).await.unwrap();
     for action in commands() {
         match action {
             Action::PutVhost => assert!(reading.vhosts.contains("test")),
@@ -172,7 +172,7 @@ async fn commands_have_the_same_effect_once_and_twice() {
     assert_eq!(reading.alarms, BTreeSet::new());
     let counted = async {
         loop {
-            let reading = read(&broker).await.unwrap();
+            let reading = read(&broker, &kept).await.unwrap();
             if reading.queues["jobs"].statistics.ready == Some(0) {
                 return;
             }
@@ -188,7 +188,13 @@ async fn commands_have_the_same_effect_once_and_twice() {
             .await
             .unwrap();
     }
-    assert!(!read(&broker).await.unwrap().policies.contains_key("jobs"));
+    assert!(
+        !read(&broker, &kept)
+            .await
+            .unwrap()
+            .policies
+            .contains_key("jobs")
+    );
 }
 
 #[tokio::test]
@@ -198,7 +204,7 @@ async fn a_wrong_password_differs_from_a_missing_broker() {
         password: Password::new("wrong".to_owned()),
         ..real_broker()
     };
-    let refused = read(&wrong).await;
+    let refused = read(&wrong, &Connections::default()).await;
     assert!(
         matches!(refused, Err(ReadFailure::CredentialsRefused(_))),
         "{refused:?}"
@@ -207,7 +213,7 @@ async fn a_wrong_password_differs_from_a_missing_broker() {
         port: 1,
         ..real_broker()
     };
-    let unreachable = read(&nowhere).await;
+    let unreachable = read(&nowhere, &Connections::default()).await;
     assert!(
         matches!(unreachable, Err(ReadFailure::Unreachable(_))),
         "{unreachable:?}"

@@ -24,7 +24,7 @@ use tokio::time::timeout;
 pub(super) use self::statistics::Nodes;
 use self::{
     connection::{connect, is_refusal},
-    nodes::NODE_DEADLINE,
+    nodes::{Connections, NODE_DEADLINE},
 };
 use super::Perform;
 use crate::pollers::Poll;
@@ -51,15 +51,19 @@ enum ValkeyError {
 }
 
 impl Poll for ValkeySource {
-    type Kept = ();
+    type Kept = Connections;
 
     /// A Valkey cluster needs longer to detect a lost node.
     const INTERVAL: Duration = Duration::from_secs(1);
     /// Enough for [`nodes::READS_MAX`] reads that all reach [`NODE_DEADLINE`].
     const TIMEOUT: Duration = Duration::from_secs(5);
 
-    async fn read(&self, last: Option<Self::Reading>) -> Result<Self::Reading, ReadFailure> {
-        Ok(confirmed(last.as_ref(), || read(self)).await)
+    async fn read(
+        &self,
+        kept: &mut Self::Kept,
+        last: Option<Self::Reading>,
+    ) -> Result<Self::Reading, ReadFailure> {
+        Ok(confirmed(last.as_ref(), || read(self, kept)).await)
     }
 }
 
@@ -80,8 +84,8 @@ impl Perform for ValkeyTask {
     }
 }
 
-async fn read(source: &ValkeySource) -> CacheReading {
-    let nodes = nodes::read(source, |connection| ask(source, connection)).await;
+async fn read(source: &ValkeySource, kept: &Connections) -> CacheReading {
+    let nodes = nodes::read(source, kept, |connection| ask(source, connection)).await;
     CacheReading { nodes }
 }
 
@@ -97,7 +101,7 @@ async fn perform(task: &ValkeyTask) -> Result<(), ValkeyError> {
         formation,
         action,
     } = task;
-    let fresh = read(source).await;
+    let fresh = read(source, &Connections::default()).await;
     if !cache::is_still_due(action, shape, &fresh, formation.as_ref()) {
         tracing::debug!(%action, "the command is no longer due");
         return Ok(());

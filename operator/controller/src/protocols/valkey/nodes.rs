@@ -1,6 +1,6 @@
 //! Reads all nodes of a cache in either mode.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, net::IpAddr, time::Duration};
 
 use futures::future::join_all;
 use orlop_plan::{
@@ -11,6 +11,7 @@ use redis::{RedisResult, aio::MultiplexedConnection};
 use tokio::time::timeout;
 
 use super::connection::{connect, is_busy, is_loading, is_refusal, message};
+use crate::kept_connections::KeptConnections;
 
 /// Deadline of the calls to one node. It is longer than a loaded node needs, and shorter than the
 /// timeout of the pollers. All nodes are read concurrently.
@@ -20,19 +21,26 @@ pub(crate) const NODE_DEADLINE: Duration = Duration::from_millis(1_500);
 pub(super) const READS_MAX: usize = 3;
 
 pub(crate) type Nodes<View> = BTreeMap<String, Node<View>>;
+/// By address and port.
+pub(crate) type Connections = KeptConnections<(IpAddr, u16), MultiplexedConnection>;
 
 /// Asks all nodes concurrently. The result contains the failures of single nodes.
 pub(crate) async fn read<View, F: Future<Output = RedisResult<State<View>>>>(
     source: &ValkeySource,
+    kept: &Connections,
     ask: impl Fn(MultiplexedConnection) -> F,
 ) -> Nodes<View> {
     let ask = &ask;
     let nodes = source.nodes.iter().map(|node| async move {
         let answer = async {
-            match node.address {
-                Some(address) => ask(connect(source, address).await?).await,
-                None => Ok(State::Absent),
-            }
+            let Some(address) = node.address else {
+                return Ok(State::Absent);
+            };
+            let ask = |connection: MultiplexedConnection| async move {
+                Ok((connection.clone(), ask(connection).await?))
+            };
+            kept.ask((address, source.port), || connect(source, address), ask)
+                .await
         };
         let state = match timeout(NODE_DEADLINE, answer).await {
             Ok(Ok(state)) => state,

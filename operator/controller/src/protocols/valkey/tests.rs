@@ -138,7 +138,7 @@ impl Servers {
             ticks.tick().await;
             let step = cache::step(
                 &self.shape,
-                &read(&self.source).await,
+                &read(&self.source, &Connections::default()).await,
                 self.formation.as_ref(),
             );
             assert!(Instant::now() < deadline, "{step:?}");

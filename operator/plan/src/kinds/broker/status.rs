@@ -176,7 +176,11 @@ impl Pass<'_> {
         let reason = present_reason(report.readiness.as_ref(), self.recorded);
         // A failed poll becomes a cause by its age, an answer becomes newer than the start of a node
         // without a change, and Secrets are not watched.
-        let depends_on_time = has_failed_poll
+        let is_reported = matches!(
+            reason,
+            Some(Reason::Unreachable | Reason::CredentialsRefused)
+        );
+        let depends_on_time = has_failed_poll && !is_reported
             || report.status.replication == Some(Replication::Incomplete)
             || report.status.members.is_some() && reason == Some(Reason::Progressing)
             || reason == Some(Reason::ConfigMissing);
