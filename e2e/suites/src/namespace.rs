@@ -1,6 +1,7 @@
 //! A namespace for one test.
 
 use std::{
+    collections::BTreeMap,
     net::{IpAddr, SocketAddr},
     panic::AssertUnwindSafe,
     path::Path,
@@ -184,6 +185,24 @@ impl TestNamespace {
     pub async fn exec(&self, pod: &str, command: &[&str]) -> Result<String> {
         let exec = ["exec", "--namespace", self.name(), pod, "--"];
         self.cluster.kubectl(&[&exec, command].concat()).await
+    }
+
+    /// The id of the first container of each selected pod, by the pod's name. It changes with every restart.
+    ///
+    /// # Errors
+    /// When one of these pods does not run.
+    pub async fn containers(&self, selection: &ListParams) -> Result<BTreeMap<String, String>> {
+        let container = |pod: Pod| {
+            let name = pod.name_any();
+            let containers = pod.status.and_then(|status| status.container_statuses);
+            let container = containers.into_iter().flatten().next();
+            let id = container.and_then(|container| container.container_id);
+            let id = id.with_context(|| format!("{name} does not run"))?;
+            Ok((name, id))
+        };
+        let pods = self.api::<Pod>().list(selection).await?.into_iter();
+        let staying = pods.filter(|pod| pod.metadata.deletion_timestamp.is_none());
+        staying.map(container).collect()
     }
 
     /// Cluster IP of a Service. This machine has a route to it.

@@ -3,12 +3,11 @@
 //! Both operators use one account, so the audit log cannot tell them apart. Their metrics can: only the
 //! operator that has the namespace reports its pods, and each counts its own writes.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 
 use anyhow::{Result, ensure};
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
-use kube::{ResourceExt as _, api::ListParams};
+use kube::api::ListParams;
 use orlop_suites::{
     Cluster, OPERATOR_NAMESPACE, Operator, TestEnvironment, TestNamespace, WAIT_MAX, eventually,
     fixture, in_environment, observe_for, repository, with,
@@ -147,22 +146,12 @@ impl Operators<'_> {
         Ok(())
     }
 
-    /// The UID and the number of restarts of each pod that runs.
-    async fn pods(&self) -> Result<BTreeSet<(Option<String>, i32)>> {
+    /// The container of each pod of Orlop that runs.
+    async fn pods(&self) -> Result<BTreeMap<String, String>> {
         let running = ListParams::default().fields("status.phase=Running");
-        let pods = self.namespace.api::<Pod>().list(&running).await?;
-        let identity = |pod: &Pod| {
-            let containers = pod.status.iter().flat_map(|pod| &pod.container_statuses);
-            let restarts = containers
-                .flatten()
-                .map(|container| container.restart_count);
-            (pod.uid(), restarts.sum())
-        };
-        let staying = pods.iter().filter(|pod| {
-            pod.metadata.deletion_timestamp.is_none()
-                && pod.labels().contains_key("orlop.dev/owner")
-        });
-        Ok(staying.map(identity).collect())
+        self.namespace
+            .containers(&running.labels("orlop.dev/owner"))
+            .await
     }
 
     async fn is_done_by_the_second(&self, work: impl Future<Output = Result<()>>) -> Result<()> {

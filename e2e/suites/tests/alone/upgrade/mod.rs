@@ -13,7 +13,7 @@ use std::{
 use anyhow::{Context as _, Result, ensure};
 use futures::future::join;
 use k8s_openapi::api::core::v1::Pod;
-use kube::{ResourceExt as _, api::ListParams};
+use kube::api::ListParams;
 use orlop_crds::restore::RestorePhase;
 use orlop_suites::{
     Cache, Cluster, ClusterClient, JobQueue, Load, OPERATOR_NAMESPACE, Operator, ProxyClient,
@@ -313,22 +313,14 @@ async fn none_has_restarted(
     Ok(())
 }
 
-/// Id of the container in each pod of a data service. It changes with every restart. The pods of a
-/// proxy hold no data and belong to no StatefulSet; an upgrade replaces them.
+/// The containers of the data services. The pods of a proxy hold no data and belong to no StatefulSet; an
+/// upgrade replaces them.
 async fn data_containers(namespace: &TestNamespace) -> Result<BTreeMap<String, String>> {
     let tiers = "orlop.dev/owner-kind in (BrokerTier,CacheTier,DatabaseTier),\
                  statefulset.kubernetes.io/pod-name";
-    let pods = namespace.api::<Pod>();
-    let pods = pods.list(&ListParams::default().labels(tiers)).await?;
-    let container = |pod: Pod| {
-        let name = pod.name_any();
-        let containers = pod.status.and_then(|status| status.container_statuses);
-        let container = containers.into_iter().flatten().next();
-        let id = container.and_then(|container| container.container_id);
-        let id = id.with_context(|| format!("{name} does not run"))?;
-        Ok((name, id))
-    };
-    pods.into_iter().map(container).collect()
+    namespace
+        .containers(&ListParams::default().labels(tiers))
+        .await
 }
 
 /// A client that needs no proxy, as the first released commit has none.
