@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 use std::fs;
+use std::os::unix::fs::symlink;
 use std::process::Command;
 use std::time::Duration;
 
@@ -13,6 +14,7 @@ use crate::{api, cache, command, folder, generate, go, misuse, name_of, soak, up
 
 /// A hundred releases with each tool take about half an hour on two idle cores.
 const LIMIT: Duration = Duration::from_hours(3);
+const PROGRAM: &str = "orlop-bench";
 
 #[derive(clap::Args)]
 pub(crate) struct Args {
@@ -23,7 +25,7 @@ pub(crate) struct Args {
     /// Has no effect, because every run is recorded in docs/benchmarks
     #[arg(long = "publish", hide = true)]
     _publish: bool,
-    /// For edge, failover, job-queues, queues and release: their options, such as `-- --switches 10`
+    /// For edge, failover, fleet, job-queues, queues and release: their options, such as `-- --switches 10`
     #[arg(value_name = "OPTION")]
     options: Vec<OsString>,
 }
@@ -38,6 +40,8 @@ enum Benchmark {
     Edge,
     /// Failovers of a database, beside Patroni's defaults and CloudNativePG
     Failover,
+    /// One operator with up to 1,000 applications, in a Kubernetes with simulated nodes
+    Fleet,
     /// Workers on Redis beside KEDA
     JobQueues,
     /// Consumers beside KEDA, and after the loss of a node of their broker
@@ -55,7 +59,7 @@ impl Args {
         let problem = match self.name {
             name if name != Reshard && self.release => "only `reshard` takes --release",
             Api | Cache | Reshard if !self.options.is_empty() => {
-                "only `edge`, `failover`, `job-queues`, `queues` and `release` take further options"
+                "only `edge`, `failover`, `fleet`, `job-queues`, `queues` and `release` take further options"
             }
             _ => return Ok(()),
         };
@@ -145,7 +149,7 @@ pub(crate) fn run(args: &Args) -> anyhow::Result<()> {
     args.validate()?;
     let (root, name) = (workspace::root(), name_of(&args.name));
     let profile = match args.name {
-        Benchmark::Api | Benchmark::Cache => Some(Profile::Release),
+        Benchmark::Api | Benchmark::Cache | Benchmark::Fleet => Some(Profile::Release),
         Benchmark::Edge => Some(EDGE.profile),
         Benchmark::Failover => Some(FAILOVER.profile),
         Benchmark::JobQueues | Benchmark::Queues => Some(QUEUES.profile),
@@ -165,6 +169,7 @@ pub(crate) fn run(args: &Args) -> anyhow::Result<()> {
         Benchmark::Cache => cache::bench(rows),
         Benchmark::Edge => compare(EDGE, args, rows),
         Benchmark::Failover => compare(FAILOVER, args, rows),
+        Benchmark::Fleet => fleet(args, rows),
         Benchmark::JobQueues | Benchmark::Queues => compare(QUEUES, args, rows),
         Benchmark::Release => compare(RELEASE, args, rows),
         Benchmark::Reshard => soak::reshard(profile, rows),
@@ -174,7 +179,6 @@ pub(crate) fn run(args: &Args) -> anyhow::Result<()> {
 }
 
 fn compare(comparison: Comparison, args: &Args, rows: &Rows) -> anyhow::Result<()> {
-    const PROGRAM: &str = "orlop-bench";
     let root = workspace::root();
     let layout = Layout::of_this_checkout();
     let progress = Progress::new();
@@ -200,6 +204,37 @@ fn compare(comparison: Comparison, args: &Args, rows: &Rows) -> anyhow::Result<(
             .args(tools)
             .args(&args.options)
             .env("ORLOP_KUBECONFIG", layout.kubeconfig())
+            .current_dir(&root),
+        LIMIT,
+    )
+}
+
+/// The benchmark starts a Kubernetes of its own, in namespaces that end with it.
+fn fleet(args: &Args, rows: &Rows) -> anyhow::Result<()> {
+    let (root, layout) = (workspace::root(), Layout::of_this_checkout());
+    let progress = Progress::new();
+    packages::require_root("bench fleet")?;
+    packages::ensure(&[("iproute2", "/usr/sbin/ip")], progress)?;
+    go::cluster(&layout, progress)?;
+    let kwok = go::kwok(&layout, progress)?;
+    let programs = [(PROGRAM, PROGRAM), ("orlop-controller", "orlop-operator")];
+    let built = progress.step("compile the operator and the benchmark", || {
+        cargo::build(&root, &programs, Profile::Release)
+    })?;
+    let cluster = root.join("target/tmp/fleet");
+    folder::remove(&cluster)?;
+    fs::create_dir_all(&cluster)?;
+    symlink(layout.bin(), cluster.join("bin"))?;
+    command::run_visibly(
+        Command::new("unshare")
+            .args(["--net", "--pid", "--mount-proc", "--kill-child"])
+            .arg(cargo::program(&built, PROGRAM)?)
+            .arg("--out")
+            .arg(rows.path())
+            .args(["fleet".as_ref(), "--kwok".as_ref(), kwok.as_os_str()])
+            .args(["--cluster".as_ref(), cluster.as_os_str()])
+            .args(&args.options)
+            .env("ORLOP_KUBECONFIG", cluster.join("kubeconfig"))
             .current_dir(&root),
         LIMIT,
     )

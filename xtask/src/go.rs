@@ -122,6 +122,13 @@ const KEDA_ADAPTER: Program = Program {
     package: "github.com/kedacore/keda/v2/cmd/adapter",
     ..KEDA_OPERATOR
 };
+/// KWOK, which simulates the nodes of the fleet's benchmark.
+const KWOK: Program = Program {
+    name: "kwok",
+    module: "bench/kwok",
+    package: "sigs.k8s.io/kwok/cmd/kwok",
+    sources: &[],
+};
 /// The controllers and the repo server of Argo CD, and its engine for scripts.
 const ARGOCD: Program = Program {
     name: "argocd",
@@ -193,6 +200,12 @@ pub(crate) fn keda(layout: &Layout, progress: Progress) -> anyhow::Result<(PathB
         layout.bin().join(KEDA_OPERATOR.name),
         source.join("config/minimal"),
     ))
+}
+
+/// Returns the folder of KWOK's source.
+pub(crate) fn kwok(layout: &Layout, progress: Progress) -> anyhow::Result<PathBuf> {
+    build(layout, &[&KWOK], "build KWOK", progress)?;
+    source(layout, KWOK.module, "sigs.k8s.io/kwok")
 }
 
 /// Returns Argo CD and the folder of its source.

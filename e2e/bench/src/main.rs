@@ -5,6 +5,7 @@
 
 mod edge;
 mod failover;
+mod fleet;
 mod queues;
 mod release;
 mod result;
@@ -30,6 +31,8 @@ enum Benchmark {
     Edge(edge::Args),
     /// Failovers of a database, beside Patroni and CloudNativePG
     Failover(failover::Args),
+    /// One operator with a growing fleet of simulated applications
+    Fleet(fleet::Args),
     /// Workers on Redis beside KEDA
     JobQueues(queues::Args),
     /// Consumers beside KEDA, and after the loss of a node of their broker
@@ -44,6 +47,7 @@ async fn main() -> Result<()> {
     let rows = match benchmark {
         Benchmark::Edge(args) => edge::run(&args).await?,
         Benchmark::Failover(args) => failover::run(&args).await?,
+        Benchmark::Fleet(args) => fleet::run(&args).await?,
         Benchmark::JobQueues(args) => queues::redis(&args).await?,
         Benchmark::Queues(args) => queues::brokers(&args).await?,
         Benchmark::Release(args) => release::run(&args).await?,

@@ -25,8 +25,9 @@ use tokio::{
 };
 
 use crate::{
-    Cluster, OPERATOR_NAMESPACE, Operator, WAIT_MAX, built, eventually, free_address,
+    Cluster, Metrics, OPERATOR_NAMESPACE, Operator, WAIT_MAX, built, eventually, free_address,
     operator::{PODS, ensure_leads, metrics},
+    process::{Memory, memory_of},
 };
 
 const NAME: &str = "orlop-operator";
@@ -51,14 +52,34 @@ impl LocalOperator {
         cluster: &Cluster,
         work: impl AsyncFnOnce(&mut Self) -> Result<()>,
     ) -> Result<()> {
-        let program = Program::of(cluster, deployments(cluster).get(NAME).await?).await?;
         without_operator(cluster, async || {
-            let process = program.start()?;
-            let mut operator = Self { program, process };
+            let mut operator = Self::start(cluster).await?;
             let done = work(&mut operator).await;
             done.and(operator.stop().await)
         })
         .await
+    }
+
+    /// Starts one. The cluster's own must not run, because it is stopped or its pod is simulated.
+    ///
+    /// # Errors
+    /// When the chart is not installed, or the program does not start.
+    pub async fn start(cluster: &Cluster) -> Result<Self> {
+        let program = Program::of(cluster, deployments(cluster).get(NAME).await?).await?;
+        let process = program.start()?;
+        Ok(Self { program, process })
+    }
+
+    /// # Errors
+    /// When it does not respond.
+    pub async fn metrics(&self) -> Result<Metrics> {
+        metrics(self.program.address).await
+    }
+
+    /// # Errors
+    /// When it has ended.
+    pub fn memory(&self) -> Result<Memory> {
+        memory_of(self.pid()?.context("the operator has ended")?)
     }
 
     /// Kills the process and starts another one.
@@ -79,15 +100,20 @@ impl LocalOperator {
     /// When it does not hold it in time.
     pub async fn leads(&self) -> Result<()> {
         eventually(WAIT_MAX, "the local operator leads", async || {
-            ensure_leads(&metrics(self.program.address).await?)
+            ensure_leads(&self.metrics().await?)
         })
         .await
     }
 
+    /// `None` after its end.
+    fn pid(&self) -> Result<Option<Pid>> {
+        let id = self.process.id().map(i32::try_from).transpose()?;
+        Ok(id.and_then(Pid::from_raw))
+    }
+
     /// Stops the process with SIGTERM, so that it releases the Lease.
     async fn stop(mut self) -> Result<()> {
-        if let Some(id) = self.process.id() {
-            let pid = Pid::from_raw(id.try_into()?).context("a process id is positive")?;
+        if let Some(pid) = self.pid()? {
             kill_process(pid, Signal::TERM)?;
             let stopped = timeout(STOPS_WITHIN, self.process.wait()).await;
             stopped.context("the local operator does not stop")??;
@@ -199,7 +225,14 @@ fn deployments(cluster: &Cluster) -> Api<Deployment> {
 /// # Errors
 /// When there is no such account.
 pub async fn kubeconfig_of_account(cluster: &Cluster, account: &str) -> Result<PathBuf> {
-    let token = ["create", "token", account, "-n", OPERATOR_NAMESPACE];
+    let token = [
+        "create",
+        "token",
+        account,
+        "-n",
+        OPERATOR_NAMESPACE,
+        "--duration=4h",
+    ];
     let token = cluster.kubectl(&token).await?;
     let view = ["config", "view", "--raw", "--minify", "--output", "json"];
     let mut config: Value = serde_json::from_str(&cluster.kubectl(&view).await?)?;

@@ -45,7 +45,7 @@ pub fn anonymous_memory(pod: &Pod) -> Result<u64> {
         .sum()
 }
 
-fn memory_of(pid: Pid) -> Result<Memory> {
+pub(crate) fn memory_of(pid: Pid) -> Result<Memory> {
     let pid = pid.as_raw_pid();
     let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
     let bytes = |field: &str| {

@@ -91,7 +91,7 @@ pub(crate) fn ensure(needed: &[Package], progress: Progress) -> anyhow::Result<(
 
 /// # Errors
 /// This user is not root. The error contains the commands to run.
-pub(super) fn require_root(verb: &str) -> anyhow::Result<()> {
+pub(crate) fn require_root(verb: &str) -> anyhow::Result<()> {
     if is_root() {
         return Ok(());
     }
