@@ -18,6 +18,8 @@ use crate::{
 
 /// Pause between two reads of a watched status.
 const REFRESH: Duration = Duration::from_secs(1);
+/// Each read lists all objects, so the pause is longer for many. A thousand add two seconds.
+const REFRESH_OF_ONE: Duration = Duration::from_millis(2);
 
 pub(crate) async fn run(args: &Status, connection: &Connection) -> Result<(), Failure> {
     let cluster = Cluster::connect(connection).await?;
@@ -52,11 +54,12 @@ async fn watch(args: &Status, cluster: &Cluster) -> anyhow::Result<()> {
     let mut shown = None;
     loop {
         let reports = reports(args, cluster).await?;
+        let pause = REFRESH + REFRESH_OF_ONE * u32::try_from(reports.len())?;
         if shown.as_ref() != Some(&reports) {
             output::print(&table(args, &reports, Timestamp::now()))?;
             shown = Some(reports);
         }
-        tokio::time::sleep(REFRESH).await;
+        tokio::time::sleep(pause).await;
     }
 }
 
