@@ -138,7 +138,9 @@ impl Unwatched {
         // An object has one place in the budget, however many passes it gets until then.
         let booked = last.map(|last| last.routine_at).filter(|at| now < *at);
         let routine_at = booked.unwrap_or_else(|| state.book(read.names.len()).max(usual));
-        let given = (routine_at > usual).then(|| Given::among(context, reader, &read));
+        // A poller stays once it runs, because the first poll of each new one causes a pass.
+        let is_polled = routine_at > usual || self.given.source(reader).is_some();
+        let given = is_polled.then(|| Given::among(context, reader, &read));
         self.given.snapshot(reader, given.flatten());
         let rest = Rest {
             read_at: read.at,

@@ -142,6 +142,14 @@ async fn a_secret_of_a_user_is_polled_while_the_routine_pass_is_late() {
     sleep(INTERVAL).await;
     assert_eq!((setup.requests(), queue.snapshot().depth), (2, 1));
 
+    // Shortly before the routine pass, another pass leaves the poller as it is.
+    sleep(Duration::from_secs(20)).await;
+    let next = setup.pass(1, &["binding", "keys", "optional"], true).await;
+    assert!(next < INTERVAL, "{next:?}");
+    setup.requests();
+    sleep(INTERVAL).await;
+    assert_eq!(setup.requests(), 2);
+
     setup.context.unwatched.forget(&(Kind::AppService, key));
     sleep(INTERVAL * 2).await;
     assert_eq!(setup.requests(), 0);
