@@ -187,7 +187,7 @@ impl TestNamespace {
         self.cluster.kubectl(&[&exec, command].concat()).await
     }
 
-    /// The id of the first container of each selected pod, by the pod's name. It changes with every restart.
+    /// The ids of the containers of each selected pod, by the pod's name. Every restart changes one of them.
     ///
     /// # Errors
     /// When one of these pods does not run.
@@ -195,10 +195,15 @@ impl TestNamespace {
         let container = |pod: Pod| {
             let name = pod.name_any();
             let containers = pod.status.and_then(|status| status.container_statuses);
-            let container = containers.into_iter().flatten().next();
-            let id = container.and_then(|container| container.container_id);
-            let id = id.with_context(|| format!("{name} does not run"))?;
-            Ok((name, id))
+            let ids = containers
+                .into_iter()
+                .flatten()
+                .map(|container| container.container_id);
+            let ids = ids
+                .collect::<Option<Vec<_>>>()
+                .filter(|ids| !ids.is_empty());
+            let ids = ids.with_context(|| format!("{name} does not run"))?;
+            Ok((name, ids.join(" ")))
         };
         let pods = self.api::<Pod>().list(selection).await?.into_iter();
         let staying = pods.filter(|pod| pod.metadata.deletion_timestamp.is_none());

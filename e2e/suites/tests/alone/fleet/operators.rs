@@ -146,7 +146,7 @@ impl Operators<'_> {
         Ok(())
     }
 
-    /// The container of each pod of Orlop that runs.
+    /// The containers of each pod of Orlop that runs.
     async fn pods(&self) -> Result<BTreeMap<String, String>> {
         let running = ListParams::default().fields("status.phase=Running");
         self.namespace
