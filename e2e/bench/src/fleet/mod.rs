@@ -1,7 +1,7 @@
 //! What one operator needs for a growing fleet of applications like the shop.
 //!
-//! The operator is real and optimised, and has the arguments and the rights that the chart gives it. So are
-//! the API server and the controllers of its [control plane](control_plane). Nodes, pods and volumes are
+//! The operator is real and optimised, and has the arguments and the rights that the chart gives it. The API
+//! server and the controllers of its [control plane](control_plane) are real too. Nodes, pods and volumes are
 //! simulated, and small [servers] answer for the data services. After each step of growth the benchmark
 //! measures the operator at rest, with single changes, and after a restart.
 
