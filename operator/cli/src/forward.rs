@@ -101,9 +101,9 @@ async fn exchange_up_to(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
 ) -> anyhow::Result<(StatusCode, Bytes)> {
     let request = request.header(HOST, "localhost").body(body)?;
-    let mut connection = Connection::over(stream).await?;
-    let (head, body) = connection.send(request).await?.into_parts();
-    Ok((head.status, body.read(bytes_max).await?))
+    let mut connection = Connection::over(stream);
+    let (head, body) = connection.send(request, bytes_max).await?.into_parts();
+    Ok((head.status, body?))
 }
 
 /// Returns the text of one key of a Secret.

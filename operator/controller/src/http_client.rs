@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, io};
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use bytes::Bytes;
 use http::{Method, Request, StatusCode};
-use orlop_http::{Body, tls::Authorities};
+use orlop_http::tls::Authorities;
 use orlop_plan::ReadFailure;
 use serde_json::Value;
 use tokio::{
@@ -43,7 +43,7 @@ impl Connection {
         port: u16,
         credentials: Option<(&str, &str)>,
     ) -> Result<Self, ReadFailure> {
-        Self::over(connect(host, port).await?, host, credentials).await
+        Ok(Self::over(connect(host, port).await?, host, credentials))
     }
 
     /// Like [`Self::open`], with TLS. `authority` has certificates in PEM that are trusted beside the
@@ -60,15 +60,14 @@ impl Connection {
             authority.unwrap_or_default(),
         )
         .await?;
-        Self::over(stream, host, credentials).await
+        Ok(Self::over(stream, host, credentials))
     }
 
-    async fn over(
+    fn over(
         stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
         host: &str,
         credentials: Option<(&str, &str)>,
-    ) -> Result<Self, ReadFailure> {
-        let transport = orlop_http::Connection::over(stream).await;
+    ) -> Self {
         let encoded = credentials
             .map(|(user, password)| BASE64_STANDARD.encode(format!("{user}:{password}")));
         let headers = [
@@ -78,12 +77,12 @@ impl Connection {
         let headers = headers
             .into_iter()
             .chain(encoded.map(|encoded| ("authorization", format!("Basic {encoded}"))));
-        Ok(Self {
-            transport: transport.map_err(|error| unreachable(&error))?,
+        Self {
+            transport: orlop_http::Connection::over(stream),
             headers: headers
                 .map(|(name, value)| (name.to_owned(), value))
                 .collect(),
-        })
+        }
     }
 
     /// Sends this header with the requests, instead of an earlier one of the same name.
@@ -105,40 +104,39 @@ impl Connection {
         path: &str,
         body: Option<&Value>,
     ) -> Result<Answer, ReadFailure> {
-        let (status, body) = self.send(method, path, body).await?;
-        let body = body.read(BODY_MAX).await.map_err(|error| {
+        let request = self.request(method, path, body)?;
+        let response = self.transport.send(request, BODY_MAX).await;
+        let (head, body) = response.map_err(|error| unreachable(&error))?.into_parts();
+        let status = head.status;
+        let body = body.map_err(|error| {
             ReadFailure::Failed(format!("the answer is incomplete or too long: {error}"))
         })?;
         Ok(Answer { status, body })
     }
 
     /// Sends a GET request and reads at least the first `bytes` of the body, if it has so many.
-    pub(crate) async fn peek(&mut self, path: &str, bytes: usize) -> Result<Answer, ReadFailure> {
-        let (status, body) = self.send(&Method::GET, path, None).await?;
-        let mut beginning = Vec::new();
-        let read = body.read_beginning(bytes, &mut beginning).await;
-        read.map_err(|error| unreachable(&error))?;
-        let body = beginning.into();
+    pub(crate) async fn peek(self, path: &str, bytes: usize) -> Result<Answer, ReadFailure> {
+        let request = self.request(&Method::GET, path, None)?;
+        let response = self.transport.peek(request, bytes).await;
+        let (head, body) = response.map_err(|error| unreachable(&error))?.into_parts();
+        let status = head.status;
         Ok(Answer { status, body })
     }
 
-    async fn send(
-        &mut self,
+    fn request(
+        &self,
         method: &Method,
         path: &str,
         body: Option<&Value>,
-    ) -> Result<(StatusCode, Body), ReadFailure> {
+    ) -> Result<Request<Bytes>, ReadFailure> {
         let mut request = Request::builder().method(method).uri(path);
         for (name, value) in &self.headers {
             request = request.header(name, value);
         }
         let body = body.map_or_default(Value::to_string);
-        let request = request
+        request
             .body(body.into())
-            .map_err(|error| ReadFailure::Failed(format!("invalid request: {error}")))?;
-        let response = self.transport.send(request).await;
-        let (head, body) = response.map_err(|error| unreachable(&error))?.into_parts();
-        Ok((head.status, body))
+            .map_err(|error| ReadFailure::Failed(format!("invalid request: {error}")))
     }
 }
 

@@ -49,9 +49,7 @@ impl<K: Eq + Hash, C> KeptConnections<K, C> {
             self.all().insert(key, (connection, opened));
             return Ok(answer);
         }
-        // The state of a handshake is large, and a poller would reserve room for it all the time.
-        let connection = Box::pin(open()).await?;
-        let (connection, answer) = ask(connection).await?;
+        let (connection, answer) = ask(open().await?).await?;
         self.all().insert(key, (connection, Instant::now()));
         Ok(answer)
     }

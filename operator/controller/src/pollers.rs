@@ -223,7 +223,8 @@ async fn run<S: Poll>(pollers: Arc<Shared<S>>, source: S, poll_now: Arc<Notify>)
     let mut kept = S::Kept::default();
     loop {
         let started = Timestamp::now();
-        let poll = source.read(&mut kept, pollers.last(&source));
+        // Without the box, the task would reserve room for a poll between the polls too.
+        let poll = Box::pin(source.read(&mut kept, pollers.last(&source)));
         let result = timeout(S::TIMEOUT, poll).await.unwrap_or_else(|_| {
             let message = format!("no answer within {} s", S::TIMEOUT.as_secs());
             Err(ReadFailure::Unreachable(message))

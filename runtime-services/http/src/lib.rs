@@ -3,6 +3,7 @@
 //! Neither follows a redirect or uses a proxy, so credentials only reach the host of a request. The
 //! caller limits the time of a request and the size of its answer.
 
+mod connection;
 pub mod tls;
 
 use std::{error::Error as _, io, time::Duration};
@@ -11,18 +12,15 @@ use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::{
     Request, Response,
     body::{Bytes, Incoming},
-    client::conn::http1,
 };
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 pub use hyper_util::client::legacy::connect::capture_connection;
 use hyper_util::{
     client::legacy::{self, connect::HttpConnector},
-    rt::{TokioExecutor, TokioIo, TokioTimer},
+    rt::{TokioExecutor, TokioTimer},
 };
-use tokio::{
-    io::{AsyncRead, AsyncWrite},
-    task::JoinHandle,
-};
+
+pub use self::connection::Connection;
 
 /// Time after which a busy client closes idle connections. Most servers close them later: Node.js
 /// after 5 seconds, nginx after 75.
@@ -77,38 +75,6 @@ impl Client {
 pub fn is_unsent(error: &io::Error) -> bool {
     let cause = error.source().and_then(|cause| cause.downcast_ref());
     cause.is_some_and(hyper::Error::is_canceled)
-}
-
-/// Sends one request after another, each with a path and a `Host` header. It is closed when it is
-/// dropped.
-#[derive(Debug)]
-pub struct Connection {
-    sender: http1::SendRequest<Full<Bytes>>,
-    transport: JoinHandle<hyper::Result<()>>,
-}
-
-impl Connection {
-    pub async fn over(
-        stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-    ) -> io::Result<Self> {
-        let handshake = http1::handshake(TokioIo::new(stream)).await;
-        let (sender, transport) = handshake.map_err(io::Error::other)?;
-        let transport = tokio::spawn(transport);
-        Ok(Self { sender, transport })
-    }
-
-    /// Sends a request and waits for the header of the answer.
-    pub async fn send(&mut self, request: Request<Bytes>) -> io::Result<Response<Body>> {
-        self.sender.ready().await.map_err(io::Error::other)?;
-        let response = self.sender.send_request(request.map(Full::new)).await;
-        Ok(response.map_err(io::Error::other)?.map(Body))
-    }
-}
-
-impl Drop for Connection {
-    fn drop(&mut self) {
-        self.transport.abort();
-    }
 }
 
 /// The body of an answer. Its connection is closed if it is not read to the end.

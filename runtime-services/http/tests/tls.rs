@@ -52,12 +52,9 @@ async fn only_a_trusted_server_is_asked_and_its_redirect_is_returned() {
 
     let connect = async || TcpStream::connect(address).await.unwrap();
     let stream = trusting(&own.cert).secure(connect().await, HOST).await;
-    let mut connection = Connection::over(stream.unwrap()).await.unwrap();
-    let body = connection.send(get("/")).await.unwrap().into_body();
-    assert_eq!(
-        body.read(4).await.unwrap_err().to_string(),
-        "length limit exceeded"
-    );
+    let mut connection = Connection::over(stream.unwrap());
+    let body = connection.send(get("/"), 4).await.unwrap().into_body();
+    assert_eq!(body.unwrap_err().to_string(), "length limit exceeded");
     assert!(
         trusting(&own.cert)
             .secure(connect().await, "other.example")

@@ -102,7 +102,7 @@ async fn connect(host: &str, port: u16) -> Result<Connection, CheckFailure> {
 /// protocols may not answer to HTTP at all.
 async fn reach(at: &Address, times: u32) -> Result<(), CheckFailure> {
     for _ in 0..times {
-        let mut connection = connect(&at.ip.to_string(), at.port).await?;
+        let connection = connect(&at.ip.to_string(), at.port).await?;
         if !at.path.is_empty()
             && let Err(failure) = connection.peek(&at.path, 0).await
         {

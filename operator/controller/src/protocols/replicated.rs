@@ -10,14 +10,14 @@ use orlop_plan::{
         replicated::{self, Action, NodeView, Reading, SentinelView},
     },
 };
-use redis::{RedisResult, aio::MultiplexedConnection, cmd, pipe};
+use redis::{cmd, pipe};
 use tokio::time::timeout;
 
 use super::{
     Perform,
     valkey::{
-        connection::{REFUSED, connect},
-        nodes::{self, Connections, NODE_DEADLINE, Nodes},
+        connection::{Connection, REFUSED, connect},
+        nodes::{self, Asked, Connections, NODE_DEADLINE, Nodes},
     },
 };
 use crate::pollers::Poll;
@@ -88,16 +88,15 @@ fn note_ends<View>(mut all: Nodes<View>) -> Nodes<View> {
     all
 }
 
-async fn ask_node(mut connection: MultiplexedConnection) -> RedisResult<State<NodeView>> {
+async fn ask_node(mut connection: Connection) -> Asked<NodeView> {
     let mut info = cmd("INFO");
     info.arg(&["server", "memory", "persistence", "replication", "keyspace"]);
     let info: String = info.query_async(&mut connection).await?;
-    Ok(NodeView::parse(&info)
-        .transpose()
-        .map_or(State::Loading, nodes::state))
+    let view = NodeView::parse(&info).transpose();
+    Ok((connection, view.map_or(State::Loading, nodes::state)))
 }
 
-async fn ask_sentinel(mut connection: MultiplexedConnection) -> RedisResult<State<SentinelView>> {
+async fn ask_sentinel(mut connection: Connection) -> Asked<SentinelView> {
     let mut requests = pipe();
     requests
         .cmd("INFO")
@@ -106,7 +105,8 @@ async fn ask_sentinel(mut connection: MultiplexedConnection) -> RedisResult<Stat
         .arg("MASTERS");
     let (info, primaries): (String, Vec<BTreeMap<String, String>>) =
         requests.query_async(&mut connection).await?;
-    Ok(nodes::state(SentinelView::parse(&info, &primaries)))
+    let view = SentinelView::parse(&info, &primaries);
+    Ok((connection, nodes::state(view)))
 }
 
 async fn send(source: &ReplicatedSource, action: &Action) -> anyhow::Result<()> {

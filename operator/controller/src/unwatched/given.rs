@@ -83,7 +83,7 @@ impl Poll for Given {
                 _ => untyped::api_of::<Secret>(&self.client, &self.namespace),
             };
             // The pass that a failure causes reports it.
-            let found = Box::pin(call(api.get_metadata_opt(name))).await;
+            let found = call(api.get_metadata_opt(name)).await;
             let found = found.map_err(|error| ReadFailure::Failed(error.to_string()))?;
             versions.push(found.and_then(|object| object.metadata.resource_version));
         }

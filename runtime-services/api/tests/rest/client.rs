@@ -124,12 +124,12 @@ impl Client {
         }
         let request = request.body(body.to_owned().into())?;
         let answered = async {
-            let mut connection = Connection::over(TcpStream::connect(self.0).await?).await?;
-            let (head, body) = connection.send(request).await?.into_parts();
+            let mut connection = Connection::over(TcpStream::connect(self.0).await?);
+            let (head, body) = connection.send(request, usize::MAX).await?.into_parts();
             Ok(Answer {
                 status: head.status,
                 headers: head.headers,
-                body: body.read(usize::MAX).await?,
+                body: body?,
             })
         };
         timeout(TIMEOUT, answered).await?

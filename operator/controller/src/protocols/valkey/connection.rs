@@ -1,43 +1,87 @@
 //! Connections to one node, and the meaning of their errors.
 
-use std::{net::IpAddr, time::Duration};
+use std::{io, net::IpAddr, time::Duration};
 
+use futures::FutureExt as _;
 use orlop_plan::ValkeySource;
 use redis::{
-    AsyncConnectionConfig, Client, ConnectionAddr, ErrorKind, IntoConnectionInfo as _,
-    RedisConnectionInfo, RedisError, ServerErrorKind, aio::MultiplexedConnection,
+    Cmd, ErrorKind, Pipeline, RedisError, RedisFuture, RedisResult, ServerErrorKind, Value,
+    aio::ConnectionLike, cmd, parse_redis_value_async,
+};
+use tokio::{
+    io::{AsyncWriteExt as _, BufReader},
+    net::TcpStream,
+    time::timeout,
 };
 
-/// Time to connect and to authenticate.
+/// Time to connect and to authenticate. The caller has a deadline for all calls together.
 const CONNECT_DEADLINE: Duration = Duration::from_secs(1);
 
 /// The [`message`] of a port on which nothing listens.
 pub(crate) const REFUSED: &str = "connection refused";
 
-pub(crate) async fn connect(
-    source: &ValkeySource,
-    address: IpAddr,
-) -> Result<MultiplexedConnection, RedisError> {
-    let credentials = RedisConnectionInfo::default()
-        .set_username(&source.user)
-        .set_password(source.password.reveal())
-        .set_skip_set_lib_name();
-    let info = ConnectionAddr::Tcp(address.to_string(), source.port)
-        .into_connection_info()?
-        .set_redis_settings(credentials);
-    let config = AsyncConnectionConfig::new()
-        .set_connection_timeout(Some(CONNECT_DEADLINE))
-        // The caller has a deadline for all calls together.
-        .set_response_timeout(None);
-    Client::open(info)?
-        .get_multiplexed_async_connection_with_config(&config)
-        .await
+/// A connection that is only its socket between two calls. One of the library has a task and about 25 KiB of
+/// buffers, and the operator keeps one open to each node of each cache.
+///
+/// It is closed when a call ends before its answers, so no call gets the answer of an earlier one.
+#[derive(Debug)]
+pub(crate) struct Connection(Option<TcpStream>);
+
+pub(crate) async fn connect(source: &ValkeySource, address: IpAddr) -> RedisResult<Connection> {
+    let login = async {
+        let mut connection = Connection(Some(TcpStream::connect((address, source.port)).await?));
+        let mut login = cmd("AUTH");
+        login.arg(&source.user).arg(source.password.reveal());
+        login.exec_async(&mut connection).await?;
+        Ok(connection)
+    };
+    let login = timeout(CONNECT_DEADLINE, login).await;
+    login.map_err(io::Error::from)?
 }
 
-/// Whether the node refuses the user or the password.
+impl Connection {
+    async fn exchange(&mut self, commands: Vec<u8>, count: usize) -> RedisResult<Vec<Value>> {
+        let closed = || io::Error::from(io::ErrorKind::NotConnected);
+        let mut stream = BufReader::new(self.0.take().ok_or_else(closed)?);
+        stream.write_all(&commands).await?;
+        #[expect(
+            clippy::default_trait_access,
+            reason = "the library does not export the type"
+        )]
+        let (mut decoder, mut answers) = (Default::default(), Vec::with_capacity(count));
+        for _ in 0..count {
+            answers.push(parse_redis_value_async(&mut decoder, &mut stream).await?);
+        }
+        self.0 = Some(stream.into_inner());
+        Ok(answers)
+    }
+}
+
+impl ConnectionLike for Connection {
+    fn req_packed_command<'a>(&'a mut self, command: &'a Cmd) -> RedisFuture<'a, Value> {
+        let answers = self.exchange(command.get_packed_command(), 1);
+        async { Ok(answers.await?.remove(0)) }.boxed()
+    }
+
+    fn req_packed_commands<'a>(
+        &'a mut self,
+        pipeline: &'a Pipeline,
+        skipped: usize,
+        count: usize,
+    ) -> RedisFuture<'a, Vec<Value>> {
+        let answers = self.exchange(pipeline.get_packed_pipeline(), skipped + count);
+        async move { Ok(answers.await?.split_off(skipped)) }.boxed()
+    }
+
+    fn get_db(&self) -> i64 {
+        0
+    }
+}
+
+/// Whether the node refuses the user or the password. A node with too many clients answers a login with an
+/// error too, but with another code.
 pub(super) fn is_refusal(error: &RedisError) -> bool {
-    error.kind() == ErrorKind::AuthenticationFailed
-        || has_code(error, &["WRONGPASS", "NOAUTH", "NOPERM"])
+    has_code(error, &["WRONGPASS", "NOAUTH", "NOPERM"])
 }
 
 /// Whether the node runs a script, and so executes nothing else.
@@ -65,5 +109,67 @@ pub(super) fn message(error: &RedisError) -> String {
         "connection closed".to_owned()
     } else {
         error.category().to_owned()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use orlop_plan::Password;
+    use tokio::{io::AsyncReadExt as _, net::TcpListener};
+
+    use super::*;
+
+    /// Connects to a node that sends one answer for each packet of requests.
+    async fn connect_to(answers: &'static [&'static str]) -> RedisResult<Connection> {
+        let listener = TcpListener::bind("127.0.0.1:0").await?;
+        let address = listener.local_addr()?;
+        tokio::spawn(async move {
+            let (mut stream, _) = listener.accept().await?;
+            for answer in answers {
+                assert!(stream.read(&mut [0; 1024]).await? > 0);
+                stream.write_all(answer.as_bytes()).await?;
+            }
+            io::Result::Ok(())
+        });
+        let source = ValkeySource {
+            nodes: Vec::new(),
+            port: address.port(),
+            has_move_log: false,
+            user: "admin".to_owned(),
+            password: Password::new("secret".to_owned()),
+        };
+        connect(&source, address.ip()).await
+    }
+
+    async fn ping(connection: &mut Connection) -> RedisResult<String> {
+        cmd("PING").query_async(connection).await
+    }
+
+    #[tokio::test]
+    async fn a_node_with_too_many_clients_does_not_count_as_refusing_the_password() {
+        let wrong = connect_to(&["-WRONGPASS invalid username-password pair\r\n"]).await;
+        assert!(is_refusal(&wrong.unwrap_err()));
+        let full = connect_to(&["-ERR max number of clients reached\r\n"]).await;
+        assert!(!is_refusal(&full.unwrap_err()));
+    }
+
+    #[tokio::test]
+    async fn an_error_in_a_pipeline_leaves_the_connection_usable() {
+        let answers = &["+OK\r\n", "-BUSY a script runs\r\n+PONG\r\n", "+next\r\n"];
+        let mut connection = connect_to(answers).await.unwrap();
+        let mut pipeline = redis::pipe();
+        let both = pipeline.cmd("INFO").cmd("PING").exec_async(&mut connection);
+        assert!(is_busy(&both.await.unwrap_err()));
+        assert_eq!(ping(&mut connection).await.unwrap(), "next");
+        let closed = ping(&mut connection).await.unwrap_err();
+        assert_eq!(message(&closed), "connection closed");
+    }
+
+    #[tokio::test]
+    async fn no_call_follows_one_that_was_given_up() {
+        let mut connection = connect_to(&["+OK\r\n", "+late\r\n"]).await.unwrap();
+        assert!(ping(&mut connection).now_or_never().is_none());
+        let closed = ping(&mut connection).await.unwrap_err();
+        assert_eq!(message(&closed), "connection closed");
     }
 }

@@ -14,17 +14,17 @@ use orlop_plan::{
         self, CacheReading,
         action::{Command, NodeRef},
         moves::MoveEntry,
-        reading::{NodeId, NodeView, Replication, State},
+        reading::{NodeId, NodeView, Replication},
     },
 };
-use redis::{RedisError, aio::MultiplexedConnection, pipe};
+use redis::{RedisError, pipe};
 use thiserror::Error;
 use tokio::time::timeout;
 
 pub(super) use self::statistics::Nodes;
 use self::{
-    connection::{connect, is_refusal},
-    nodes::{Connections, NODE_DEADLINE},
+    connection::{Connection, connect, is_refusal},
+    nodes::{Asked, Connections, NODE_DEADLINE},
 };
 use super::Perform;
 use crate::pollers::Poll;
@@ -118,10 +118,7 @@ async fn perform(task: &ValkeyTask) -> Result<(), ValkeyError> {
     Ok(())
 }
 
-async fn ask(
-    source: &ValkeySource,
-    mut connection: MultiplexedConnection,
-) -> Result<State, RedisError> {
+async fn ask(source: &ValkeySource, mut connection: Connection) -> Asked<NodeView> {
     let (nodes, cluster, info, keys): (String, String, String, u64) = pipe()
         .cmd("CLUSTER")
         .arg("NODES")
@@ -151,7 +148,7 @@ async fn ask(
             Err(error) => return Err(error),
         }
     }
-    Ok(nodes::state(view))
+    Ok((connection, nodes::state(view)))
 }
 
 async fn send(source: &ValkeySource, action: &cache::Action) -> Result<(), ValkeyError> {
@@ -185,10 +182,7 @@ async fn send(source: &ValkeySource, action: &cache::Action) -> Result<(), Valke
 }
 
 /// Connects and checks the node's ID. Another node may have got the address since the last read.
-async fn connect_to(
-    source: &ValkeySource,
-    node: &NodeRef,
-) -> Result<MultiplexedConnection, ValkeyError> {
+async fn connect_to(source: &ValkeySource, node: &NodeRef) -> Result<Connection, ValkeyError> {
     let unreached = |source| ValkeyError::Connection {
         node: node.name.clone(),
         source,

@@ -7,10 +7,10 @@ use orlop_plan::{
     ValkeySource,
     cache::reading::{Node, ParseError, State},
 };
-use redis::{RedisResult, aio::MultiplexedConnection};
+use redis::RedisResult;
 use tokio::time::timeout;
 
-use super::connection::{connect, is_busy, is_loading, is_refusal, message};
+use super::connection::{Connection, connect, is_busy, is_loading, is_refusal, message};
 use crate::kept_connections::KeptConnections;
 
 /// Deadline of the calls to one node. It is longer than a loaded node needs, and shorter than the
@@ -22,22 +22,22 @@ pub(super) const READS_MAX: usize = 3;
 
 pub(crate) type Nodes<View> = BTreeMap<String, Node<View>>;
 /// By address and port.
-pub(crate) type Connections = KeptConnections<(IpAddr, u16), MultiplexedConnection>;
+pub(crate) type Connections = KeptConnections<(IpAddr, u16), Connection>;
+
+/// The answer of one node, with its connection for the next poll.
+pub(crate) type Asked<View> = RedisResult<(Connection, State<View>)>;
 
 /// Asks all nodes concurrently. The result contains the failures of single nodes.
-pub(crate) async fn read<View, F: Future<Output = RedisResult<State<View>>>>(
+pub(crate) async fn read<View, F: Future<Output = Asked<View>>>(
     source: &ValkeySource,
     kept: &Connections,
-    ask: impl Fn(MultiplexedConnection) -> F,
+    ask: impl Fn(Connection) -> F,
 ) -> Nodes<View> {
     let ask = &ask;
     let nodes = source.nodes.iter().map(|node| async move {
         let answer = async {
             let Some(address) = node.address else {
                 return Ok(State::Absent);
-            };
-            let ask = |connection: MultiplexedConnection| async move {
-                Ok((connection.clone(), ask(connection).await?))
             };
             kept.ask((address, source.port), || connect(source, address), ask)
                 .await

@@ -14,7 +14,7 @@ use jiff::Timestamp;
 use orlop_crds::CacheTier;
 use orlop_plan::{
     Entropy, Images, Object, Observed, Password, Reconciler, Settings, ValkeyNode, Write,
-    cache::reading::Node,
+    cache::reading::{Node, State},
     cache::{Formation, Restarts, Shape, Size, ZoneRule},
 };
 use redis::{AsyncCommands as _, cluster::ClusterClient};

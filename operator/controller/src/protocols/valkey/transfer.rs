@@ -6,8 +6,10 @@ use orlop_plan::{
     ValkeySource,
     cache::{action::Transfer, reading::NodeId},
 };
-use redis::{RedisResult, aio::MultiplexedConnection, cmd};
+use redis::{RedisResult, cmd};
 use tokio::time::Instant;
+
+use super::connection::Connection;
 
 /// Deadline of one action. It allows for one `MIGRATE` that begins at the end of [`TURN`].
 pub(super) const DEADLINE: Duration = Duration::from_secs(8);
@@ -21,8 +23,8 @@ const KEYS_MAX: usize = 64;
 
 /// Connections to the two primaries of a move.
 pub(super) struct Connections<'a> {
-    pub(super) source: &'a mut MultiplexedConnection,
-    pub(super) target: MultiplexedConnection,
+    pub(super) source: &'a mut Connection,
+    pub(super) target: Connection,
 }
 
 impl Connections<'_> {
@@ -99,7 +101,7 @@ impl Connections<'_> {
 }
 
 async fn set_slot(
-    connection: &mut MultiplexedConnection,
+    connection: &mut Connection,
     slot: u16,
     state: &str,
     node: &NodeId,
