@@ -1,13 +1,14 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use orlop_crds::AppService;
-use orlop_plan::Images;
+use orlop_plan::{Images, Reconciler};
 use serde_json::{Value, json};
 
 use super::*;
 use crate::{
     fake_api_server::{self as fake, Call, Reply, failure},
     informers::division::tests as division,
+    observe::observe,
 };
 
 fn key() -> ObjectKey {
@@ -28,6 +29,16 @@ fn service(extra: &Value) -> AppService {
         "spec": {"image": "web:1", "port": 80},
     }))
     .unwrap()
+}
+
+/// A service that reads the Secret `keys`.
+fn service_with_secret() -> AppService {
+    let variable = json!([{"name": "KEY", "secretKeyRef": {"name": "keys", "key": "key"}}]);
+    let spec = json!({"image": "web:1", "port": 80, "env": variable});
+    AppService {
+        spec: serde_json::from_value(spec).unwrap(),
+        ..service(&json!({}))
+    }
 }
 
 /// A controller with a fake API server.
@@ -124,6 +135,29 @@ async fn the_next_pass_waits_until_the_informers_have_the_last_writes() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_busy_object_reads_its_secrets_again_before_it_changes_anything() {
+    let (setup, service) = (Setup::accepting(), service_with_secret());
+    let (context, reader) = (&setup.controller.context, (AppService::KIND, key()));
+    let reconciler = Reconciler::new(&service, &context.settings);
+    let observed = async |earlier| {
+        let observed = Box::pin(observe(&service, &reconciler, context, earlier)).await;
+        observed.unwrap().1
+    };
+    // Two passes at rest make it busy, and a third one reuses what they have read.
+    for is_reused in [false, false, true] {
+        let read = observed(context.unwatched.reusable(&reader)).await;
+        assert_eq!(read.is_reused, is_reused);
+        context.unwatched.next_pass(context, &reader, read, true);
+    }
+    setup.methods();
+    setup.inform(service.clone());
+    Box::pin(setup.controller.pass(&key())).await;
+    let calls = setup.calls.lock().unwrap();
+    assert!(calls[0].line.contains("/secrets/keys"), "{calls:?}");
+    assert!(calls.iter().any(|call| call.line.starts_with("PATCH")));
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_unavailable_api_server_causes_a_retry_without_an_event() {
     let setup = Setup::new(|_| failure(503, "unavailable"));
     setup.inform(service(&json!({})));
@@ -205,11 +239,7 @@ async fn a_pass_writes_nothing_if_its_namespace_moves_away_while_it_observes() {
         division::label(&informers.division, "test", Some("second"));
         failure(404, "not found")
     });
-    let mut service = service(&json!({}));
-    let variable = json!([{"name": "KEY", "secretKeyRef": {"name": "keys", "key": "key"}}]);
-    let spec = json!({"image": "web:1", "port": 80, "env": variable});
-    service.spec = serde_json::from_value(spec).unwrap();
-    setup.inform(service);
+    setup.inform(service_with_secret());
     let outcome = Box::pin(setup.controller.pass(&key())).await;
     assert!(matches!(outcome, Outcome::Stale), "{outcome:?}");
     let methods = setup.methods();
