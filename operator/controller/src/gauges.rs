@@ -8,27 +8,22 @@ use std::{
     sync::Arc,
 };
 
-use orlop_crds::{
-    BrokerTier, BrokerTierStatus, CommonStatus, broker_tier::MessageCount, release::ReleasePhase,
-};
+use orlop_crds::release::ReleasePhase;
 use prometheus_client::{
     collector::Collector,
     encoding::{DescriptorEncoder, EncodeGaugeValue, EncodeLabelSet},
     metrics::MetricType,
 };
 
-use self::status::StatusGauges;
-pub(crate) use self::{
-    pools::PoolGauges,
-    status::{Labels, labels_of},
-};
+pub(crate) use self::{pools::PoolGauges, status::Sample};
 use crate::{
-    informers::{Informers, Queues},
-    key::ObjectKey,
+    informers::{Digest, Informers, Queues},
     kinds::Primary,
     metrics::{KindLabel, QueueLabels},
     queue::{Queue, Snapshot},
 };
+
+pub(crate) type Labels = Vec<(&'static str, String)>;
 
 #[derive(Debug)]
 pub(crate) struct Gauges {
@@ -85,40 +80,8 @@ impl Collector for Gauges {
             phases,
         )?;
 
-        StatusGauges::of(&self.informers).encode(&mut encoder)?;
-
-        let brokers = self.informers.store::<BrokerTier>().all();
-        let dead_letters = messages(&brokers, |status| &status.dead_letters);
-        family(
-            &mut encoder,
-            "orlop_queue_dead_letters",
-            "Jobs that failed in all attempts",
-            dead_letters,
-        )?;
-        let undeclared = messages(&brokers, |status| &status.undeclared_queues);
-        family(
-            &mut encoder,
-            "orlop_queue_undeclared_messages",
-            "Jobs in queues that are no longer declared",
-            undeclared,
-        )
+        status::encode(&mut encoder, &self.informers.digests(None))
     }
-}
-
-/// Counts in the status of all brokers.
-fn messages(
-    brokers: &[Arc<BrokerTier>],
-    list: fn(&BrokerTierStatus) -> &Vec<MessageCount>,
-) -> Vec<(Labels, i64)> {
-    let mut samples = Vec::new();
-    for broker in brokers {
-        for MessageCount { queue, messages } in broker.status.iter().flat_map(list) {
-            let name = ObjectKey::of(&broker.metadata).name;
-            let labels = labels_of(&**broker, [("broker", name), ("queue", queue.clone())]);
-            samples.push((labels, *messages));
-        }
-    }
-    samples
 }
 
 /// Numbers of objects of one kind.
@@ -132,28 +95,22 @@ struct Counts {
 
 impl Counts {
     fn of<K: Primary>(informers: &Informers) -> Self {
-        let objects = informers.store::<K>().all();
-        let count = |is_counted: &dyn Fn(&K) -> bool| {
+        let objects = informers.store::<K>().digests(None);
+        let count = |is_counted: &dyn Fn(&Digest) -> bool| {
             number(objects.iter().filter(|object| is_counted(object)).count())
         };
         let kind = K::KIND.as_str();
-        let is_in = |object: &K, phase| {
-            let record = object.status().and_then(K::releases);
-            let release = record.and_then(|record| record.release.as_ref());
-            release.is_some_and(|release| release.phase == phase)
-        };
         let in_phase = |phase: ReleasePhase| {
-            let count = count(&|object| is_in(object, phase));
+            let count = count(&|object| object.phase == Some(phase));
             let phase = phase.as_str();
             (PhaseLabels { kind, phase }, count)
         };
         let has_releases = K::releases(&K::Status::default()).is_some();
         let phases = ReleasePhase::ALL.into_iter().filter(|_| has_releases);
-        let is_ready = |object: &K| object.status().is_some_and(CommonStatus::is_ready);
         Self {
             kind,
             objects: number(objects.len()),
-            ready: count(&is_ready),
+            ready: count(&|object| object.is_ready),
             phases: phases.map(in_phase).collect(),
         }
     }

@@ -13,7 +13,7 @@ use std::{
 use futures::{
     StreamExt as _,
     future::{BoxFuture, join_all},
-    stream,
+    stream::FuturesUnordered,
 };
 use prometheus_client::{
     collector::Collector,
@@ -39,8 +39,11 @@ pub(crate) trait Servers: fmt::Debug + Send + Sync {
     fn metrics(&self) -> (&'static str, &'static [Metric]);
 
     /// One read for each server.
-    fn reads<'a>(&'a self, context: &'a Context) -> Vec<Read<'a>>;
+    fn reads<'a>(&'a self, context: &'a Context) -> Reads<'a>;
 }
+
+/// Each read is made when its turn comes, because its future has several kilobytes.
+pub(crate) type Reads<'a> = Box<dyn Iterator<Item = Read<'a>> + Send + 'a>;
 
 /// The labels of a server, and a future with one value for each metric.
 pub(crate) type Read<'a> = (Labels, BoxFuture<'a, anyhow::Result<Vec<f64>>>);
@@ -109,22 +112,27 @@ impl Statistics {
 }
 
 /// Runs the reads of servers with a time limit for each.
-async fn read_all(reads: Vec<Read<'_>>) -> Vec<Reading> {
-    let mut readings = Vec::new();
-    for (labels, read) in reads {
-        readings.push(async move {
-            let values = timeout(TIMEOUT, read).await;
-            let values = values.unwrap_or_else(|elapsed| Err(elapsed.into()));
-            if let Err(error) = &values {
-                let error = format!("{error:#}");
-                tracing::debug!(error, ?labels, "failed to read statistics");
-            }
-            let values = values.ok();
-            Reading { labels, values }
-        });
+async fn read_all(reads: Reads<'_>) -> Vec<Reading> {
+    let (mut running, mut readings) = (FuturesUnordered::new(), Vec::new());
+    for read in reads {
+        running.push(read_one(read));
+        if running.len() == AT_ONCE {
+            readings.extend(running.next().await);
+        }
     }
-    let readings = stream::iter(readings).buffer_unordered(AT_ONCE);
-    readings.collect().await
+    readings.extend(running.collect::<Vec<_>>().await);
+    readings
+}
+
+async fn read_one((labels, read): Read<'_>) -> Reading {
+    let values = timeout(TIMEOUT, read).await;
+    let values = values.unwrap_or_else(|elapsed| Err(elapsed.into()));
+    if let Err(error) = &values {
+        let error = format!("{error:#}");
+        tracing::debug!(error, ?labels, "failed to read statistics");
+    }
+    let values = values.ok();
+    Reading { labels, values }
 }
 
 impl Collector for Statistics {
@@ -211,7 +219,7 @@ mod tests {
             (labels("hangs"), future::pending().boxed()),
             (labels("answers"), answer),
         ];
-        let readings = read_all(reads).await;
+        let readings = read_all(Box::new(reads.into_iter())).await;
         statistics.state().readings = vec![readings];
         let mut registry = Registry::default();
         registry.register_collector(Box::new(statistics.clone()));

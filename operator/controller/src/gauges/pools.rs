@@ -5,11 +5,11 @@
 use std::{fmt, sync::Arc};
 
 use orlop_crds::WorkerPool;
-use orlop_plan::{Kind, Snapshot, Snapshots};
+use orlop_plan::{Snapshot, Snapshots};
 use prometheus_client::{collector::Collector, encoding::DescriptorEncoder, metrics::MetricType};
 
-use super::{family, labels_of};
-use crate::{informers::Informers, key::ObjectKey, protocols::Pollers};
+use super::family;
+use crate::{informers::Informers, protocols::Pollers};
 
 #[derive(Debug)]
 pub(crate) struct PoolGauges {
@@ -20,10 +20,13 @@ pub(crate) struct PoolGauges {
 impl Collector for PoolGauges {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> fmt::Result {
         let (mut waiting, mut finished) = (Vec::new(), Vec::new());
-        for pool in self.informers.store::<WorkerPool>().all() {
-            let reader = (Kind::WorkerPool, ObjectKey::of(&pool.metadata));
-            let (snapshots, queue) = (self.pollers.last(&reader), pool.spec.source.queue());
-            let labels = |queue: &String| labels_of(&*pool, [("queue", queue.clone())]);
+        let pools = self.informers.store::<WorkerPool>();
+        for digest in pools.digests(None) {
+            let Some(pool) = pools.get(&digest.reader.1) else {
+                continue;
+            };
+            let (snapshots, queue) = (self.pollers.last(&digest.reader), pool.spec.source.queue());
+            let labels = |queue: &String| digest.labels([("queue", queue.clone())]);
             let gauge = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
             if let Some((count, total)) = counts(&snapshots, &queue) {
                 waiting.push((labels(&queue), gauge(count)));

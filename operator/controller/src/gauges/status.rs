@@ -1,179 +1,211 @@
-//! The status of each object as gauges with the prefix `orlop_status_`.
+//! The status of each object as gauges.
 
-use std::fmt;
+use std::{any::Any, fmt, sync::Arc};
 
 use orlop_crds::{
-    AppPlatform, AppService, CacheTier, CommonStatus as _, ConditionType, WorkerPool,
-    cache_tier::CacheRole, release::ReleaseRecord,
+    AppPlatform, AppService, BrokerTier, CacheTier, CommonStatus as _, ConditionType, WorkerPool,
+    broker_tier::MessageCount, cache_tier::CacheRole, release::ReleaseRecord,
 };
-use orlop_plan::{Kind, labels};
 use prometheus_client::encoding::DescriptorEncoder;
 
 use super::family;
-use crate::{informers::Informers, key::ObjectKey, kinds::Primary};
+use crate::{informers::Digest, key::ObjectKey, kinds::Primary};
 
-pub(crate) type Labels = Vec<(&'static str, String)>;
-type Samples = Vec<(Labels, i64)>;
-
-#[derive(Default)]
-pub(super) struct StatusGauges {
-    ready: Samples,
-    replicas: Samples,
-    ready_replicas: Samples,
-    revision: Samples,
-    release_start: Samples,
-    held: Samples,
-    data_protected: Samples,
-    cache_nodes: Samples,
-    certificate_expiry: Samples,
-    certificate_renewal: Samples,
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Gauge {
+    Ready,
+    Replicas,
+    ReadyReplicas,
+    Revision,
+    ReleaseStart,
+    Held,
+    DataProtected,
+    CacheNode,
+    CertificateExpiry,
+    CertificateRenewal,
+    DeadLetters,
+    Undeclared,
 }
 
-impl StatusGauges {
-    pub(super) fn of(informers: &Informers) -> Self {
-        let mut gauges = Self::default();
-        macro_rules! add {
-            ($($kind:ident),*) => {
-                $(for object in informers.store::<orlop_crds::$kind>().all() {
-                    gauges.add(&*object);
-                })*
-            };
-        }
-        orlop_crds::for_each_kind!(add);
-        for service in informers.store::<AppService>().all() {
-            if let Some(status) = &service.status {
-                gauges.add_replicas(&*service, status.replicas, status.ready_replicas);
-            }
-        }
-        for pool in informers.store::<WorkerPool>().all() {
-            if let Some(status) = &pool.status {
-                gauges.add_replicas(&*pool, status.replicas, status.ready_replicas);
-            }
-        }
-        for cache in informers.store::<CacheTier>().all() {
-            gauges.add_nodes(&cache);
-        }
-        for platform in informers.store::<AppPlatform>().all() {
-            gauges.add_certificates(&platform);
-        }
-        gauges
-    }
+/// Each gauge with its name and its description.
+const GAUGES: [(Gauge, &str, &str); 12] = [
+    (
+        Gauge::Ready,
+        "orlop_status_ready",
+        "1 if the object is ready",
+    ),
+    (
+        Gauge::Replicas,
+        "orlop_status_replicas",
+        "Replicas of the active revision",
+    ),
+    (
+        Gauge::ReadyReplicas,
+        "orlop_status_ready_replicas",
+        "Ready replicas of the active revision",
+    ),
+    (
+        Gauge::Revision,
+        "orlop_status_revision",
+        "Always 1; a label names the active revision",
+    ),
+    (
+        Gauge::ReleaseStart,
+        "orlop_status_release_start_time_seconds",
+        "Unix time of the start of the current release",
+    ),
+    (
+        Gauge::Held,
+        "orlop_status_release_held",
+        "1 if the declared revision is held back",
+    ),
+    (
+        Gauge::DataProtected,
+        "orlop_status_data_protected",
+        "1 if a restore can reach the present state",
+    ),
+    (
+        Gauge::CacheNode,
+        "orlop_status_cache_node_ready",
+        "1 if the node answers as a member of its cluster",
+    ),
+    (
+        Gauge::CertificateExpiry,
+        "orlop_status_certificate_expiry_time_seconds",
+        "Unix time at which a certificate of the edge expires",
+    ),
+    (
+        Gauge::CertificateRenewal,
+        "orlop_status_certificate_renewal_time_seconds",
+        "Unix time by which a certificate of the edge should be renewed",
+    ),
+    (
+        Gauge::DeadLetters,
+        "orlop_queue_dead_letters",
+        "Jobs that failed in all attempts",
+    ),
+    (
+        Gauge::Undeclared,
+        "orlop_queue_undeclared_messages",
+        "Jobs in queues that are no longer declared",
+    ),
+];
 
-    pub(super) fn encode(self, encoder: &mut DescriptorEncoder<'_>) -> fmt::Result {
-        let Self {
-            ready,
-            replicas,
-            ready_replicas,
-            revision,
-            release_start,
-            held,
-            data_protected,
-            cache_nodes,
-            certificate_expiry,
-            certificate_renewal,
-        } = self;
-        let families = [
-            ("orlop_status_ready", "1 if the object is ready", ready),
-            (
-                "orlop_status_replicas",
-                "Replicas of the active revision",
-                replicas,
-            ),
-            (
-                "orlop_status_ready_replicas",
-                "Ready replicas of the active revision",
-                ready_replicas,
-            ),
-            (
-                "orlop_status_revision",
-                "Always 1; a label names the active revision",
-                revision,
-            ),
-            (
-                "orlop_status_release_start_time_seconds",
-                "Unix time of the start of the current release",
-                release_start,
-            ),
-            (
-                "orlop_status_release_held",
-                "1 if the declared revision is held back",
-                held,
-            ),
-            (
-                "orlop_status_data_protected",
-                "1 if a restore can reach the present state",
-                data_protected,
-            ),
-            (
-                "orlop_status_cache_node_ready",
-                "1 if the node answers as a member of its cluster",
-                cache_nodes,
-            ),
-            (
-                "orlop_status_certificate_expiry_time_seconds",
-                "Unix time at which a certificate of the edge expires",
-                certificate_expiry,
-            ),
-            (
-                "orlop_status_certificate_renewal_time_seconds",
-                "Unix time by which a certificate of the edge should be renewed",
-                certificate_renewal,
-            ),
-        ];
-        families
-            .into_iter()
-            .try_for_each(|(name, help, samples)| family(encoder, name, help, samples))
+/// One series of an object.
+#[derive(Debug)]
+pub(crate) struct Sample {
+    gauge: Gauge,
+    /// Those beside the [labels of the object](Digest::labels).
+    labels: Box<[(&'static str, String)]>,
+    value: i64,
+}
+
+pub(super) fn encode(encoder: &mut DescriptorEncoder<'_>, digests: &[Arc<Digest>]) -> fmt::Result {
+    GAUGES.into_iter().try_for_each(|(gauge, name, help)| {
+        let samples = digests.iter().flat_map(|digest| {
+            let samples = digest.samples.iter().filter(|sample| sample.gauge == gauge);
+            samples.map(|sample| (digest.labels(sample.labels.clone()), sample.value))
+        });
+        family(encoder, name, help, samples)
+    })
+}
+
+impl Sample {
+    pub(crate) fn all_of<K: Primary>(object: &K) -> Vec<Self> {
+        let mut samples = Samples::default();
+        samples.add_conditions(object);
+        if let Some(record) = object.status().and_then(K::releases) {
+            samples.add_releases(record);
+        }
+        let object: &dyn Any = object;
+        if let Some(AppService {
+            status: Some(status),
+            ..
+        }) = object.downcast_ref()
+        {
+            samples.add_replicas(status.replicas, status.ready_replicas);
+        } else if let Some(WorkerPool {
+            status: Some(status),
+            ..
+        }) = object.downcast_ref()
+        {
+            samples.add_replicas(status.replicas, status.ready_replicas);
+        } else if let Some(cache) = object.downcast_ref() {
+            samples.add_nodes(cache);
+        } else if let Some(platform) = object.downcast_ref() {
+            samples.add_certificates(platform);
+        } else if let Some(broker) = object.downcast_ref() {
+            samples.add_messages(broker);
+        }
+        samples.0
+    }
+}
+
+#[derive(Default)]
+struct Samples(Vec<Sample>);
+
+impl Samples {
+    fn add<const N: usize>(
+        &mut self,
+        gauge: Gauge,
+        labels: [(&'static str, &str); N],
+        value: impl Into<i64>,
+    ) {
+        self.0.push(Sample {
+            gauge,
+            labels: labels.map(|(name, value)| (name, value.to_owned())).into(),
+            value: value.into(),
+        });
     }
 
     /// An object without a status is not ready, and its reason is empty.
-    fn add<K: Primary>(&mut self, object: &K) {
+    fn add_conditions<K: Primary>(&mut self, object: &K) {
         let status = object.status();
-        let condition = status.and_then(|status| status.condition(ConditionType::Ready));
-        let reason = condition.map(|condition| condition.reason.clone());
-        let labels = labels_of(object, [("reason", reason.unwrap_or_default())]);
+        let condition = |wanted| status.and_then(|status| status.condition(wanted));
+        let reason = condition(ConditionType::Ready).map_or("", |ready| &ready.reason);
         let is_ready = status.is_some_and(K::Status::is_ready);
-        self.ready.push((labels, is_ready.into()));
-        if let Some(condition) = status.and_then(|it| it.condition(ConditionType::DataProtected)) {
-            let labels = labels_of(object, [("reason", condition.reason.clone())]);
-            let is_protected = condition.status == "True";
-            self.data_protected.push((labels, is_protected.into()));
-        }
-        if let Some(record) = status.and_then(K::releases) {
-            self.add_releases(object, record);
+        self.add(Gauge::Ready, [("reason", reason)], is_ready);
+        if let Some(protected) = condition(ConditionType::DataProtected) {
+            let is_protected = protected.status == "True";
+            self.add(
+                Gauge::DataProtected,
+                [("reason", &protected.reason)],
+                is_protected,
+            );
         }
     }
 
-    fn add_releases(&mut self, object: &impl Primary, record: &ReleaseRecord) {
+    fn add_releases(&mut self, record: &ReleaseRecord) {
         if let Some(active) = &record.active_revision {
-            let labels = labels_of(object, [("revision", active.clone())]);
-            self.revision.push((labels, 1));
+            self.add(Gauge::Revision, [("revision", active)], 1);
         }
         if let Some(release) = &record.release {
-            let phase = ("phase", release.phase.as_str().to_owned());
-            let labels = labels_of(object, [phase, ("revision", release.to.clone())]);
+            let labels = [("phase", release.phase.as_str()), ("revision", &release.to)];
             let begun = release.begun.as_ref();
             let begun = begun.map_or(release.since.0, |begun| begun.0);
-            self.release_start.push((labels, begun.as_second()));
+            self.add(Gauge::ReleaseStart, labels, begun.as_second());
         }
         // The name of the variant is also its name in the status.
-        let reason = record.hold.as_ref().map(|it| format!("{:?}", it.reason));
-        let labels = labels_of(object, [("reason", reason.unwrap_or_default())]);
-        self.held.push((labels, record.hold.is_some().into()));
+        let hold = record.hold.as_ref();
+        let reason = hold.map_or_default(|hold| format!("{:?}", hold.reason));
+        self.add(Gauge::Held, [("reason", &reason)], hold.is_some());
     }
 
-    fn add_replicas(&mut self, object: &impl Primary, all: Option<i32>, ready: Option<i32>) {
-        let sample = |count: Option<i32>| (labels_of(object, []), count.unwrap_or(0).into());
-        self.replicas.push(sample(all));
-        self.ready_replicas.push(sample(ready));
+    fn add_replicas(&mut self, all: Option<i32>, ready: Option<i32>) {
+        self.add(Gauge::Replicas, [], all.unwrap_or(0));
+        self.add(Gauge::ReadyReplicas, [], ready.unwrap_or(0));
     }
 
     fn add_certificates(&mut self, platform: &AppPlatform) {
-        for certificate in platform.status.iter().flat_map(|it| &it.certificates) {
-            let labels = labels_of(platform, [("secret", certificate.secret_name.clone())]);
+        for certificate in platform
+            .status
+            .iter()
+            .flat_map(|status| &status.certificates)
+        {
+            let labels = [("secret", certificate.secret_name.as_str())];
             let (expiry, renewal) = (certificate.expires_at.0, certificate.renew_by.0);
-            self.certificate_expiry
-                .push((labels.clone(), expiry.as_second()));
-            self.certificate_renewal.push((labels, renewal.as_second()));
+            self.add(Gauge::CertificateExpiry, labels, expiry.as_second());
+            self.add(Gauge::CertificateRenewal, labels, renewal.as_second());
         }
     }
 
@@ -185,48 +217,39 @@ impl StatusGauges {
                 None => "Unknown",
             };
             // `node` is the usual label of a node of Kubernetes.
-            let own = [("member", node.name.clone()), ("role", role.to_owned())];
-            let labels = labels_of(cache, own);
-            self.cache_nodes.push((labels, node.ready.into()));
+            let labels = [("member", node.name.as_str()), ("role", role)];
+            self.add(Gauge::CacheNode, labels, node.ready);
+        }
+    }
+
+    fn add_messages(&mut self, broker: &BrokerTier) {
+        let Some(status) = &broker.status else {
+            return;
+        };
+        let name = ObjectKey::of(&broker.metadata).name;
+        for (gauge, counts) in [
+            (Gauge::DeadLetters, &status.dead_letters),
+            (Gauge::Undeclared, &status.undeclared_queues),
+        ] {
+            for MessageCount { queue, messages } in counts {
+                self.add(gauge, [("broker", &name), ("queue", queue)], *messages);
+            }
         }
     }
 }
 
-/// `application` and `component` are the same as in the metrics of the object's pods. An object
-/// outside an application is its own application.
-pub(crate) fn labels_of<K: Primary, const N: usize>(
-    object: &K,
-    own: [(&'static str, String); N],
-) -> Labels {
-    let ObjectKey { namespace, name } = ObjectKey::of(object.meta());
-    let label = |key: &str| {
-        let value = object.meta().labels.as_ref().and_then(|all| all.get(key));
-        value.unwrap_or(&name).clone()
-    };
-    let (application, component) = if K::KIND == Kind::AppPlatform {
-        (name.clone(), String::new())
-    } else {
-        (label(labels::PART_OF), label(labels::NAME))
-    };
-    let common = [
-        ("namespace", namespace),
-        ("application", application),
-        ("component", component),
-        ("kind", K::KIND.as_str().to_owned()),
-        ("name", name),
-    ];
-    common.into_iter().chain(own).collect()
-}
-
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
+    use orlop_plan::labels;
     use prometheus_client::{encoding::text, registry::Registry};
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::{gauges::Gauges, informers::Queues, metrics::Metrics};
+    use crate::{
+        gauges::Gauges,
+        informers::{Informers, Queues},
+        metrics::Metrics,
+    };
 
     /// Lines of the metrics with the prefix, which is removed.
     fn lines<K: Primary>(object: Value) -> Vec<String> {

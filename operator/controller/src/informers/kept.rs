@@ -1,17 +1,14 @@
 //! The form in which a store keeps an object.
 //!
 //! A decoded object is several times as large as its JSON, because it has room for each field that is
-//! not set, and each map allocates room for eleven entries. So most objects are *packed*: they are kept
+//! not set, and each map allocates room for eleven entries. So objects are *packed*: they are kept
 //! as compressed JSON and decoded again for the pass that reads them. Objects of one kind look alike, so
 //! the first one is the dictionary for all others, and each keeps little more than how it differs.
-//!
-//! The kinds of Orlop stay decoded, because each scrape of the metrics reads all their objects.
 
 use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
 use lz4_flex::block::{compress_prepend_size_with_dict, decompress_size_prepended_with_dict};
-use orlop_crds::GROUP;
 use serde_json::Value;
 
 use super::Watched;
@@ -34,9 +31,6 @@ pub(super) struct Packer {
 
 impl Packer {
     pub(super) fn keep<T: Watched>(&self, object: &Arc<T>) -> Kept<T> {
-        if T::group(&()) == GROUP {
-            return Kept::Decoded(Arc::clone(object));
-        }
         // The way over a `Value` needs no serializer and no parser for each kind, see `untyped`.
         match serde_json::to_value(&**object) {
             Ok(value) => Kept::Packed(self.pack(&value)),
@@ -91,7 +85,7 @@ mod tests {
         discovery::v1::EndpointSlice,
         policy::v1::PodDisruptionBudget,
     };
-    use orlop_crds::AppService;
+    use orlop_crds::{AppPlatform, AppService, BrokerTier, CacheTier, DatabaseTier, WorkerPool};
     use serde_json::json;
 
     use super::*;
@@ -132,6 +126,12 @@ mod tests {
     #[test]
     fn stored_objects_come_back_equal_from_less_than_half_of_their_json() {
         let sizes = [
+            round_trip::<AppPlatform>(),
+            round_trip::<AppService>(),
+            round_trip::<BrokerTier>(),
+            round_trip::<CacheTier>(),
+            round_trip::<DatabaseTier>(),
+            round_trip::<WorkerPool>(),
             round_trip::<ConfigMap>(),
             round_trip::<ControllerRevision>(),
             round_trip::<Deployment>(),
@@ -160,11 +160,5 @@ mod tests {
             let kept = packer.keep(&object);
             assert_eq!(packer.object(&ObjectKey::new("", ""), &kept), Some(object));
         }
-    }
-
-    #[test]
-    fn the_kinds_of_orlop_stay_decoded() {
-        let kept = Packer::default().keep(&stored::<AppService>()[0]);
-        assert!(matches!(kept, Kept::Decoded(_)));
     }
 }

@@ -9,6 +9,7 @@
 //! Each change [wakes](wake_ups) the objects that it affects.
 
 mod backoff;
+mod digest;
 pub(crate) mod division;
 mod kept;
 mod queues;
@@ -39,6 +40,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use tokio::{sync::watch as channel, task::JoinSet};
 
 pub(crate) use self::{
+    digest::Digest,
     division::{Division, Share, Turn},
     queues::Queues,
     store::Store,
@@ -51,7 +53,7 @@ use self::{
     },
     watch::{Selection, Watch, strip_autoscaler, strip_pod},
 };
-use crate::{controller::Context, key::ObjectKey, kinds::Primary as _};
+use crate::{controller::Context, key::ObjectKey};
 
 /// A watched kind.
 pub(crate) trait Watched:
@@ -156,16 +158,22 @@ impl Informers {
         objects.is_none_or(|objects| objects.has_received(namespace, version))
     }
 
-    /// All objects of Orlop in the namespace.
-    pub(crate) fn neighbours(&self, namespace: &str) -> Vec<Neighbour> {
+    /// The digests of all objects of Orlop, or of those in one namespace.
+    pub(crate) fn digests(&self, namespace: Option<&str>) -> Vec<Arc<Digest>> {
         let mut all = Vec::new();
         macro_rules! add {
             ($($kind:ident),*) => {
-                $(all.extend(self.store::<$kind>().in_namespace(namespace).iter().map(|it| it.neighbour()));)*
+                $(all.extend(self.store::<$kind>().digests(namespace));)*
             };
         }
         orlop_crds::for_each_kind!(add);
         all
+    }
+
+    /// All objects of Orlop in the namespace.
+    pub(crate) fn neighbours(&self, namespace: &str) -> Vec<Neighbour> {
+        let digests = self.digests(Some(namespace)).into_iter();
+        digests.map(|digest| digest.neighbour.clone()).collect()
     }
 
     /// Whether the object with this UID is deleted or being deleted.

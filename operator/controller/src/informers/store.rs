@@ -1,11 +1,12 @@
 //! Last received objects of one kind, with indexes by key, namespace and owner.
 //!
-//! Most kinds are [packed](super::kept), so reading an object takes time. It is unpacked after the
+//! Objects are [packed](super::kept), so reading an object takes time. It is unpacked after the
 //! lock is released.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
-    sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard},
+    hash::{BuildHasher as _, RandomState},
+    sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard},
 };
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -13,23 +14,25 @@ use kube::Resource;
 use orlop_plan::{Owner, owners};
 
 use super::{
-    Watched,
+    Digest, Watched,
     kept::{Kept, Packer},
 };
-use crate::key::ObjectKey;
+use crate::{key::ObjectKey, kinds::Primary};
 
 /// The objects of one kind.
 #[derive(Debug)]
 pub(crate) struct Store<T> {
     inner: RwLock<Inner<T>>,
     packer: Packer,
+    /// Entries keep hashes, because the texts would take a quarter of a store's memory.
+    hasher: RandomState,
 }
 
 #[derive(Debug)]
 struct Inner<T> {
     objects: BTreeMap<Arc<ObjectKey>, Arc<Entry<T>>>,
-    /// Each of the [`owners::index_keys`] of an object, with the key of the object.
-    by_owner: BTreeSet<(Arc<str>, Arc<ObjectKey>)>,
+    /// The hash of each of the [`owners::index_keys`] of an object, with the key of the object.
+    by_owner: BTreeSet<(u64, Arc<ObjectKey>)>,
     /// Highest resource version of each namespace. The versions of one kind can be compared as
     /// numbers (KEP-5504). The empty name has the highest of all, which an Environment waits for. Entries
     /// are small and are not removed.
@@ -40,10 +43,13 @@ struct Inner<T> {
 #[derive(Debug)]
 pub(crate) struct Entry<T> {
     key: Arc<ObjectKey>,
-    uid: Option<Box<str>>,
-    version: Option<Box<str>>,
-    owners: Box<[Arc<str>]>,
+    /// The hash of the UID and the resource version.
+    identity: u64,
+    version: Option<u64>,
+    owners: Box<[u64]>,
     object: Kept<T>,
+    /// Only for the kinds of Orlop, and only after somebody has asked for it.
+    digest: OnceLock<Option<Arc<Digest>>>,
 }
 
 /// The states of an object before and after an event.
@@ -63,6 +69,7 @@ impl<T> Default for Store<T> {
         Self {
             inner: RwLock::new(inner),
             packer: Packer::default(),
+            hasher: RandomState::new(),
         }
     }
 }
@@ -75,29 +82,25 @@ impl<T: Watched> Store<T> {
 
     /// Objects whose labels or references name the owner.
     pub(crate) fn of_owner(&self, owner: &Owner<'_>) -> Vec<Arc<T>> {
-        self.select(|inner| {
+        let wanted = owners::keys_of(owner);
+        let mut objects = self.select(|inner| {
             let mut keys = BTreeSet::new();
-            for wanted in owners::keys_of(owner) {
-                let first = (Arc::from(&*wanted), Arc::new(ObjectKey::new("", "")));
+            for hash in wanted.iter().map(|owner| self.hasher.hash_one(owner)) {
+                let first = (hash, Arc::new(ObjectKey::new("", "")));
                 let following = inner.by_owner.range(first..);
-                let found = following.take_while(|(owner, _)| **owner == *wanted);
+                let found = following.take_while(|(owner, _)| *owner == hash);
                 keys.extend(found.map(|(_, key)| key));
             }
             let entries = keys.into_iter().filter_map(|key| inner.objects.get(key));
             entries.cloned().collect()
-        })
-    }
-
-    pub(crate) fn all(&self) -> Vec<Arc<T>> {
-        self.select(|inner| inner.objects.values().cloned().collect())
+        });
+        // Two owners may have the same hash.
+        objects.retain(|object| owners::index_keys(object.meta()).any(|key| wanted.contains(&key)));
+        objects
     }
 
     pub(crate) fn in_namespace(&self, namespace: &str) -> Vec<Arc<T>> {
-        self.select(|inner| {
-            let following = inner.objects.range(ObjectKey::new(namespace, "")..);
-            let own = following.take_while(|(key, _)| key.namespace == namespace);
-            own.map(|(_, entry)| Arc::clone(entry)).collect()
-        })
+        self.select(|inner| inner.entries(Some(namespace)))
     }
 
     /// The namespaces that have objects.
@@ -134,7 +137,7 @@ impl<T: Watched> Store<T> {
     pub(crate) fn remove(&self, last: &ObjectMeta) -> Change<T> {
         let key = ObjectKey::of(last);
         let mut inner = self.write();
-        inner.advance(&key, last.resource_version.as_deref());
+        inner.advance(&key, version_of(last));
         let before = inner.take(&key);
         drop(inner);
         Change {
@@ -157,11 +160,7 @@ impl<T: Watched> Store<T> {
     pub(crate) fn listed(&self, object: T) -> Arc<Entry<T>> {
         let metadata = object.meta();
         let stored = self.read().objects.get(&ObjectKey::of(metadata)).cloned();
-        let is_same = |entry: &Arc<Entry<T>>| {
-            entry.uid.as_deref() == metadata.uid.as_deref()
-                && entry.version.as_deref() == metadata.resource_version.as_deref()
-        };
-        match stored.filter(is_same) {
+        match stored.filter(|entry| entry.identity == self.identity(metadata)) {
             Some(entry) => entry,
             None => self.entry(&Arc::new(object)),
         }
@@ -195,13 +194,20 @@ impl<T: Watched> Store<T> {
 
     fn entry(&self, object: &Arc<T>) -> Arc<Entry<T>> {
         let metadata = object.meta();
+        let owners = owners::index_keys(metadata).map(|owner| self.hasher.hash_one(owner));
         Arc::new(Entry {
             key: Arc::new(ObjectKey::of(metadata)),
-            uid: metadata.uid.as_deref().map(Box::from),
-            version: metadata.resource_version.as_deref().map(Box::from),
-            owners: owners::index_keys(metadata).map(Arc::from).collect(),
+            identity: self.identity(metadata),
+            version: version_of(metadata),
+            owners: owners.collect(),
             object: self.packer.keep(object),
+            digest: OnceLock::new(),
         })
+    }
+
+    fn identity(&self, metadata: &ObjectMeta) -> u64 {
+        self.hasher
+            .hash_one((&metadata.uid, &metadata.resource_version))
     }
 
     fn object(&self, entry: Option<Arc<Entry<T>>>) -> Option<Arc<T>> {
@@ -224,10 +230,32 @@ impl<T: Watched> Store<T> {
     }
 }
 
+impl<K: Primary> Store<K> {
+    /// The digests of all objects, or of those in one namespace.
+    pub(crate) fn digests(&self, namespace: Option<&str>) -> Vec<Arc<Digest>> {
+        let entries = self.read().entries(namespace);
+        let digest = |entry: &Arc<Entry<K>>| {
+            let object = || self.packer.object(&entry.key, &entry.object);
+            let new = || object().map(|object| Arc::new(Digest::of(&*object)));
+            entry.digest.get_or_init(new).clone()
+        };
+        entries.iter().filter_map(digest).collect()
+    }
+}
+
 impl<T> Inner<T> {
+    /// All entries, or those of one namespace.
+    fn entries(&self, namespace: Option<&str>) -> Vec<Arc<Entry<T>>> {
+        let first = ObjectKey::new(namespace.unwrap_or_default(), "");
+        let is_wanted = |key: &ObjectKey| namespace.is_none_or(|wanted| key.namespace == wanted);
+        let following = self.objects.range(first..);
+        let wanted = following.take_while(|(key, _)| is_wanted(key));
+        wanted.map(|(_, entry)| Arc::clone(entry)).collect()
+    }
+
     /// Returns the entry that it replaces.
     fn insert(&mut self, entry: Arc<Entry<T>>) -> Option<Arc<Entry<T>>> {
-        self.advance(&entry.key, entry.version.as_deref());
+        self.advance(&entry.key, entry.version);
         let before = self.take(&entry.key);
         self.by_owner.extend(entry.owned_by());
         self.objects.insert(Arc::clone(&entry.key), entry);
@@ -242,8 +270,8 @@ impl<T> Inner<T> {
         Some(entry)
     }
 
-    fn advance(&mut self, key: &ObjectKey, version: Option<&str>) {
-        let Some(version) = version.and_then(|text| text.parse::<u64>().ok()) else {
+    fn advance(&mut self, key: &ObjectKey, version: Option<u64>) {
+        let Some(version) = version else {
             return;
         };
         for namespace in [&key.namespace, ""] {
@@ -259,9 +287,9 @@ impl<T> Inner<T> {
 
 impl<T> Entry<T> {
     /// Its elements of the index by owner.
-    fn owned_by(&self) -> impl Iterator<Item = (Arc<str>, Arc<ObjectKey>)> {
+    fn owned_by(&self) -> impl Iterator<Item = (u64, Arc<ObjectKey>)> {
         let owners = self.owners.iter();
-        owners.map(|owner| (Arc::clone(owner), Arc::clone(&self.key)))
+        owners.map(|owner| (*owner, Arc::clone(&self.key)))
     }
 }
 
@@ -277,6 +305,10 @@ impl<T: Resource<DynamicType = ()>> Change<T> {
             |state: &Option<Arc<T>>| state.as_ref().map(|object| object.meta().generation);
         generation(&self.before) != generation(&self.after)
     }
+}
+
+fn version_of(metadata: &ObjectMeta) -> Option<u64> {
+    metadata.resource_version.as_ref()?.parse().ok()
 }
 
 #[cfg(test)]

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, ResourceQuota};
 use kube::Resource;
 use orlop_crds::{AppPlatform, CommonStatus, EnvironmentNamespace};
-use orlop_plan::{Kind, ObjectName, Reconcile as _};
+use orlop_plan::{Kind, ObjectName};
 
-use super::{Informers, Queues, Turn, store::Change};
+use super::{Digest, Informers, Queues, Turn, store::Change};
 use crate::{key::ObjectKey, kinds::Primary};
 
 /// Wakes the owners before and after the change. An object that loses its labels looks deleted to
@@ -88,30 +88,18 @@ pub(super) fn primary_changed<K: Primary>(
             wake_namespace(&key.namespace, informers, queues);
         }
     } else if neighbour(&change.before) != neighbour(&change.after) {
-        wake_where(
-            &key.namespace,
-            informers,
-            queues,
-            AppPlatform::needs_neighbours,
-        );
-        wake_where(
-            &key.namespace,
-            informers,
-            queues,
-            EnvironmentNamespace::needs_neighbours,
-        );
+        let namespace = Some(key.namespace.as_str());
+        let platforms = informers.store::<AppPlatform>().digests(namespace);
+        let environments = informers.store::<EnvironmentNamespace>().digests(namespace);
+        let all = platforms.into_iter().chain(environments);
+        wake(all.filter(|digest| digest.needs_neighbours), queues);
     }
     queues.add((K::KIND, key));
 }
 
 /// Wakes all objects of the namespace, and each Environment that names it.
 fn wake_namespace(namespace: &str, informers: &Informers, queues: &Queues) {
-    macro_rules! wake {
-        ($($kind:ident),*) => {
-            $(wake_where(namespace, informers, queues, |_: &orlop_crds::$kind| true);)*
-        };
-    }
-    orlop_crds::for_each_kind!(wake);
+    wake(informers.digests(Some(namespace)), queues);
     queues.add_readers("", &ObjectName::new(Kind::EnvironmentNamespace, namespace));
 }
 
@@ -154,32 +142,16 @@ pub(super) fn quota_changed(
     let Some(namespace) = states.find_map(|state| state.metadata.namespace.as_deref()) else {
         return;
     };
-    macro_rules! wake {
-        ($($kind:ident),*) => {
-            $(wake_where(namespace, informers, queues, waits_for_quota::<orlop_crds::$kind>);)*
-        };
-    }
-    orlop_crds::for_each_kind!(wake);
-    wake_where(namespace, informers, queues, |_: &EnvironmentNamespace| {
-        true
-    });
+    let is_affected = |digest: &Arc<Digest>| {
+        digest.waits_for_quota || digest.reader.0 == Kind::EnvironmentNamespace
+    };
+    let all = informers.digests(Some(namespace)).into_iter();
+    wake(all.filter(is_affected), queues);
 }
 
-fn waits_for_quota<K: Primary>(object: &K) -> bool {
-    let record = object.status().and_then(K::releases);
-    record.is_some_and(|record| record.shortage.is_some())
-}
-
-fn wake_where<K: Primary>(
-    namespace: &str,
-    informers: &Informers,
-    queues: &Queues,
-    is_affected: fn(&K) -> bool,
-) {
-    for object in informers.store::<K>().in_namespace(namespace) {
-        if is_affected(&object) {
-            queues.of::<K>().add(ObjectKey::of(object.meta()));
-        }
+fn wake(digests: impl IntoIterator<Item = Arc<Digest>>, queues: &Queues) {
+    for digest in digests {
+        queues.add(digest.reader.clone());
     }
 }
 

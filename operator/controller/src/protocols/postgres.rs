@@ -2,7 +2,7 @@
 
 use std::{
     collections::HashMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Mutex, MutexGuard, PoisonError},
 };
 
 use anyhow::{Context as _, anyhow};
@@ -13,9 +13,8 @@ use tokio_postgres::{Config, NoTls};
 
 use crate::{
     controller::Context,
-    gauges::labels_of,
     key::ObjectKey,
-    statistics::{Metric, Read, Servers, counter, gauge},
+    statistics::{Metric, Reads, Servers, counter, gauge},
     untyped,
 };
 
@@ -67,27 +66,26 @@ impl Servers for Databases {
         ("postgres", &METRICS)
     }
 
-    fn reads<'a>(&'a self, context: &'a Context) -> Vec<Read<'a>> {
+    fn reads<'a>(&'a self, context: &'a Context) -> Reads<'a> {
         let mut known = std::mem::take(&mut *self.passwords());
-        let mut reads = Vec::new();
-        for database in context.informers.store::<DatabaseTier>().all() {
-            if database.spec.postgres.is_some() {
-                let password = known.remove(&ObjectKey::of(&database.metadata));
-                let labels = labels_of(&*database, []);
-                reads.push((labels, read_one(context, database, password, self).boxed()));
-            }
-        }
-        reads
+        let store = context.informers.store::<DatabaseTier>();
+        let all = store.digests(None).into_iter();
+        Box::new(all.filter_map(move |database| {
+            let key = database.reader.1.clone();
+            store.get(&key)?.spec.postgres.as_ref()?;
+            let password = known.remove(&key);
+            let read = read_one(context, key, password, self);
+            Some((database.labels([]), read.boxed()))
+        }))
     }
 }
 
 async fn read_one(
     context: &Context,
-    database: Arc<DatabaseTier>,
+    key: ObjectKey,
     known: Option<Vec<u8>>,
     databases: &Databases,
 ) -> anyhow::Result<Vec<f64>> {
-    let key = ObjectKey::of(&database.metadata);
     let login = orlop_plan::DatabaseLogin::of(&key.namespace, &key.name, &context.settings);
     let password = if let Some(password) = known {
         password

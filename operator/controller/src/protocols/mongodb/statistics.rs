@@ -5,7 +5,7 @@ use bson::{Bson, Document, doc};
 use futures::FutureExt as _;
 use orlop_crds::DatabaseTier;
 use orlop_plan::{
-    Kind, MongoDbSource,
+    MongoDbSource,
     mongodb::{Address, Part},
 };
 
@@ -15,9 +15,7 @@ use super::{
 };
 use crate::{
     controller::Context,
-    gauges::labels_of,
-    key::ObjectKey,
-    statistics::{Metric, Read, Servers, counter, gauge},
+    statistics::{Metric, Reads, Servers, counter, gauge},
 };
 
 /// The sources are paths in the document of [`figures`].
@@ -75,22 +73,18 @@ impl Servers for Members {
         ("mongodb", &METRICS)
     }
 
-    fn reads<'a>(&'a self, context: &'a Context) -> Vec<Read<'a>> {
-        let mut reads = Vec::new();
-        for database in context.informers.store::<DatabaseTier>().all() {
-            let reader = (Kind::DatabaseTier, ObjectKey::of(&database.metadata));
-            let Some(source) = context.pollers.mongodb.source(&reader) else {
-                continue;
-            };
-            for node in source.nodes.iter().filter(|it| it.part != Part::Routers) {
-                let labels = labels_of(
-                    &*database,
-                    [("member", node.pod.clone()), ("set", node.part.name())],
-                );
-                reads.push((labels, read(source.clone(), node.clone()).boxed()));
-            }
-        }
-        reads
+    fn reads<'a>(&'a self, context: &'a Context) -> Reads<'a> {
+        let databases = context.informers.store::<DatabaseTier>().digests(None);
+        let reads = databases.into_iter().filter_map(|database| {
+            let source = context.pollers.mongodb.source(&database.reader)?;
+            let nodes = source.nodes.clone().into_iter();
+            let members = nodes.filter(|node| node.part != Part::Routers);
+            Some(members.map(move |node| {
+                let own = [("member", node.pod.clone()), ("set", node.part.name())];
+                (database.labels(own), read(source.clone(), node).boxed())
+            }))
+        });
+        Box::new(reads.flatten())
     }
 }
 

@@ -5,14 +5,12 @@ use std::net::IpAddr;
 use anyhow::Context as _;
 use futures::FutureExt as _;
 use orlop_crds::CacheTier;
-use orlop_plan::{Kind, ValkeySource};
+use orlop_plan::ValkeySource;
 
 use super::connection::connect;
 use crate::{
     controller::Context,
-    gauges::labels_of,
-    key::ObjectKey,
-    statistics::{Metric, Read, Servers, counter, gauge},
+    statistics::{Metric, Reads, Servers, counter, gauge},
 };
 
 const METRICS: [Metric; 8] = [
@@ -34,25 +32,18 @@ impl Servers for Nodes {
         ("valkey", &METRICS)
     }
 
-    fn reads<'a>(&'a self, context: &'a Context) -> Vec<Read<'a>> {
-        let mut reads = Vec::new();
-        for cache in context.informers.store::<CacheTier>().all() {
-            let reader = (Kind::CacheTier, ObjectKey::of(&cache.metadata));
-            let without_shards = || Some(context.pollers.replicated.source(&reader)?.nodes);
-            let Some(source) = context
-                .pollers
-                .valkey
-                .source(&reader)
-                .or_else(without_shards)
-            else {
-                continue;
-            };
-            for node in &source.nodes {
-                let labels = labels_of(&*cache, [("member", node.name.clone())]);
-                reads.push((labels, read_node(source.clone(), node.address).boxed()));
-            }
-        }
-        reads
+    fn reads<'a>(&'a self, context: &'a Context) -> Reads<'a> {
+        let caches = context.informers.store::<CacheTier>().digests(None);
+        let reads = caches.into_iter().filter_map(|cache| {
+            let without_shards = || Some(context.pollers.replicated.source(&cache.reader)?.nodes);
+            let source = context.pollers.valkey.source(&cache.reader);
+            let source = source.or_else(without_shards)?;
+            Some(source.nodes.clone().into_iter().map(move |node| {
+                let labels = cache.labels([("member", node.name)]);
+                (labels, read_node(source.clone(), node.address).boxed())
+            }))
+        });
+        Box::new(reads.flatten())
     }
 }
 
