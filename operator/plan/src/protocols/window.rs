@@ -38,9 +38,6 @@ pub struct Sample {
     pub unacknowledged: u64,
     /// Estimated number of messages that arrived since the start of the window.
     arrived: u64,
-    /// Acknowledged, expired and dead-lettered messages since the start of the broker. `None` if
-    /// the broker has counted none or does not report it.
-    left: Option<u64>,
 }
 
 impl Sample {
@@ -55,6 +52,9 @@ impl Sample {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Window {
     samples: VecDeque<Sample>,
+    /// Acknowledged, expired and dead-lettered messages from the start of the broker until the newest
+    /// sample. `None` if the broker has counted none or does not report it.
+    left: Option<u64>,
     /// Start of the samples without a gap, a reset or a contradiction.
     unbroken_since: Option<Timestamp>,
     /// Number of messages that disappeared for an unknown reason, and since when.
@@ -99,14 +99,17 @@ impl Window {
             ready,
             unacknowledged,
             arrived: 0,
-            left: left(statistics),
         };
+        let left = left(statistics);
         if let Some(last) = self.samples.back().copied() {
-            sample.arrived = last.arrived + self.arrived_between(&last, &sample);
+            sample.arrived = last.arrived + self.arrived_between(&last, &sample, left);
         } else {
             self.unbroken_since = Some(at);
-            self.has_counted = sample.left.is_some();
+            self.has_counted = left.is_some();
         }
+        self.left = left;
+        // Each poll adds to a clone, which has no spare room. A plain push would double its size.
+        self.samples.reserve_exact(1);
         self.samples.push_back(sample);
         let oldest = at.checked_sub(WINDOW_LENGTH).unwrap_or(Timestamp::MIN);
         while self.samples.len() > SAMPLES_MAX
@@ -181,23 +184,23 @@ impl Window {
     /// Number of messages that arrived between two samples: `change of (ready + unacknowledged) +
     /// acknowledged`. Messages that disappeared without a reason are subtracted from the next
     /// arrivals, because RabbitMQ may report a wrong depth for a moment.
-    fn arrived_between(&mut self, last: &Sample, sample: &Sample) -> u64 {
+    fn arrived_between(&mut self, last: &Sample, sample: &Sample, left: Option<u64>) -> u64 {
         if sample.at.duration_since(last.at) > STALE_AFTER {
             self.unbroken_since = Some(sample.at);
             self.unexplained = None;
             return 0;
         }
-        let settled = match (last.left, sample.left) {
+        let settled = match (self.left, left) {
             (Some(before), Some(now)) if before <= now => now - before,
             (None, None) => 0,
             // RabbitMQ reports a total once it is above zero, and starts again with its process.
             (None, Some(now)) if !self.has_counted => now,
             (_, now) => {
                 self.unbroken_since = Some(sample.at);
-                now.filter(|_| last.left.is_some()).unwrap_or(0)
+                now.filter(|_| self.left.is_some()).unwrap_or(0)
             }
         };
-        self.has_counted |= sample.left.is_some();
+        self.has_counted |= left.is_some();
         if let Some((since, _)) = self.unexplained
             && sample.at.duration_since(since) > EXPLAINED_WITHIN
         {
