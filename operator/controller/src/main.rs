@@ -7,6 +7,11 @@ use clap::Parser as _;
 use orlop_controller::{Args, Operator};
 use orlop_telemetry::{logs, open_files, shutdown};
 
+/// A pass allocates thousands of small blocks between those that the stores keep. After the burst of a restart,
+/// the allocator of glibc needed several times the CPU of this one for that, and kept more memory.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 #[tokio::main]
 async fn main() -> ExitCode {
     let args = Args::parse();
