@@ -196,17 +196,24 @@ fn compare(comparison: Comparison, args: &Args, rows: &Rows) -> anyhow::Result<(
     })?;
 
     let tools = build(&layout, progress)?;
-    command::run_visibly(
-        Command::new(cargo::program(&built, PROGRAM)?)
-            .arg("--out")
-            .arg(rows.path())
-            .arg(name_of(&args.name))
-            .args(tools)
-            .args(&args.options)
-            .env("ORLOP_KUBECONFIG", layout.kubeconfig())
-            .current_dir(&root),
-        LIMIT,
-    )
+    let mut program = Command::new(cargo::program(&built, PROGRAM)?);
+    program.env("ORLOP_KUBECONFIG", layout.kubeconfig());
+    measure(program, &tools, args, rows)
+}
+
+/// `tools`: the arguments of the benchmark that say where its other programs are.
+fn measure(
+    mut program: Command,
+    tools: &[OsString],
+    args: &Args,
+    rows: &Rows,
+) -> anyhow::Result<()> {
+    program.arg("--out").arg(rows.path());
+    program
+        .arg(name_of(&args.name))
+        .args(tools)
+        .args(&args.options);
+    command::run_visibly(program.current_dir(workspace::root()), LIMIT)
 }
 
 /// The benchmark starts a Kubernetes of its own, in namespaces that end with it.
@@ -225,19 +232,17 @@ fn fleet(args: &Args, rows: &Rows) -> anyhow::Result<()> {
     folder::remove(&cluster)?;
     fs::create_dir_all(&cluster)?;
     symlink(layout.bin(), cluster.join("bin"))?;
-    command::run_visibly(
-        Command::new("unshare")
-            .args(["--net", "--pid", "--mount-proc", "--kill-child"])
-            .arg(cargo::program(&built, PROGRAM)?)
-            .arg("--out")
-            .arg(rows.path())
-            .args(["fleet".as_ref(), "--kwok".as_ref(), kwok.as_os_str()])
-            .args(["--cluster".as_ref(), cluster.as_os_str()])
-            .args(&args.options)
-            .env("ORLOP_KUBECONFIG", cluster.join("kubeconfig"))
-            .current_dir(&root),
-        LIMIT,
-    )
+    let mut program = Command::new("unshare");
+    program.args(["--net", "--pid", "--mount-proc", "--kill-child"]);
+    program.arg(cargo::program(&built, PROGRAM)?);
+    program.env("ORLOP_KUBECONFIG", cluster.join("kubeconfig"));
+    let tools = [
+        "--kwok".into(),
+        kwok.into(),
+        "--cluster".into(),
+        cluster.into(),
+    ];
+    measure(program, &tools, args, rows)
 }
 
 #[cfg(test)]
