@@ -33,7 +33,9 @@ impl Connection {
         bytes_max: usize,
     ) -> io::Result<Response<io::Result<Bytes>>> {
         let mut stream = self.0.take().ok_or(io::ErrorKind::NotConnected)?;
-        let response = exchange(&mut *stream, request, |body| body.read(bytes_max)).await?;
+        let read = |body: Body| body.read(bytes_max);
+        // The state of hyper has several kilobytes, which the future of every caller would contain.
+        let response = Box::pin(exchange(&mut *stream, request, read)).await?;
         self.0 = response.body().is_ok().then_some(stream);
         Ok(response)
     }
@@ -46,7 +48,8 @@ impl Connection {
             let read = body.read_beginning(bytes, &mut beginning).await;
             read.map(|()| beginning.into())
         };
-        let (head, body) = exchange(&mut *stream, request, read).await?.into_parts();
+        let response = Box::pin(exchange(&mut *stream, request, read)).await?;
+        let (head, body) = response.into_parts();
         Ok(Response::from_parts(head, body?))
     }
 }

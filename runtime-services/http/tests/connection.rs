@@ -1,5 +1,7 @@
 //! One connection against a server that sends given bytes.
 
+#![allow(clippy::unwrap_used)]
+
 use std::{io, time::Duration};
 
 use hyper::{Request, body::Bytes};

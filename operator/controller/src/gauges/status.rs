@@ -118,23 +118,19 @@ impl Sample {
             samples.add_releases(record);
         }
         let object: &dyn Any = object;
-        if let Some(AppService {
-            status: Some(status),
-            ..
-        }) = object.downcast_ref()
+        if let Some(service) = object.downcast_ref::<AppService>()
+            && let Some(status) = &service.status
         {
             samples.add_replicas(status.replicas, status.ready_replicas);
-        } else if let Some(WorkerPool {
-            status: Some(status),
-            ..
-        }) = object.downcast_ref()
+        } else if let Some(pool) = object.downcast_ref::<WorkerPool>()
+            && let Some(status) = &pool.status
         {
             samples.add_replicas(status.replicas, status.ready_replicas);
-        } else if let Some(cache) = object.downcast_ref() {
+        } else if let Some(cache) = object.downcast_ref::<CacheTier>() {
             samples.add_nodes(cache);
-        } else if let Some(platform) = object.downcast_ref() {
+        } else if let Some(platform) = object.downcast_ref::<AppPlatform>() {
             samples.add_certificates(platform);
-        } else if let Some(broker) = object.downcast_ref() {
+        } else if let Some(broker) = object.downcast_ref::<BrokerTier>() {
             samples.add_messages(broker);
         }
         samples.0
