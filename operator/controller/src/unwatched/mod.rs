@@ -137,7 +137,9 @@ impl Unwatched {
             .is_some_and(|last| now < last.read_at + INTERVAL);
         // An object has one place in the budget, however many passes it gets until then.
         let booked = last.map(|last| last.routine_at).filter(|at| now < *at);
-        let routine_at = booked.unwrap_or_else(|| state.book(read.names.len()).max(usual));
+        let routine_at = booked.unwrap_or_else(|| state.book(read.names.len()));
+        // A routine pass soon after this one would make the object look busy, and so cause another one.
+        let routine_at = routine_at.max(usual);
         // A poller stays once it runs, because the first poll of each new one causes a pass.
         let is_polled = routine_at > usual || self.given.source(reader).is_some();
         let given = is_polled.then(|| Given::among(context, reader, &read));

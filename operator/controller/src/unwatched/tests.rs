@@ -125,6 +125,21 @@ async fn routine_passes_of_ready_objects_wait_only_beyond_the_budget() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_object_that_was_busy_gets_no_two_routine_passes_in_one_interval() {
+    let setup = Setup::new();
+    // Its place in the budget is two seconds after the usual time.
+    for service in 1000..2700 {
+        setup.pass(service, &["binding"], true).await;
+    }
+    setup.pass(1, &["binding"], true).await;
+    for _ in 0..5 {
+        let next = setup.pass(1, &["binding"], true).await;
+        assert_eq!(next, INTERVAL);
+        advance(next).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_secret_of_a_user_is_polled_while_the_routine_pass_is_late() {
     let setup = Setup::new();
     setup.fill().await;
@@ -145,7 +160,7 @@ async fn a_secret_of_a_user_is_polled_while_the_routine_pass_is_late() {
     // Shortly before the routine pass, another pass leaves the poller as it is.
     sleep(Duration::from_secs(20)).await;
     let next = setup.pass(1, &["binding", "keys", "optional"], true).await;
-    assert!(next < INTERVAL, "{next:?}");
+    assert_eq!(next, INTERVAL);
     setup.requests();
     sleep(INTERVAL).await;
     assert_eq!(setup.requests(), 2);
