@@ -37,6 +37,8 @@ const CHANGES: u32 = 7;
 /// Longer than the passes that follow the last change of an object.
 const SETTLED: Duration = Duration::from_secs(45);
 const REST: Duration = Duration::from_mins(1);
+/// A scrape of a large fleet costs the operator much.
+const SCRAPE_PAUSE: Duration = Duration::from_secs(5);
 const RESTARTS_WITHIN: Duration = Duration::from_mins(20);
 /// The application, three data services, the API, two services and the pool of workers.
 const OBJECTS_OF_ONE: u32 = 8;
@@ -139,7 +141,15 @@ impl Fleet {
     }
 
     async fn restarts(&mut self) -> Result<()> {
-        observe_for(SETTLED, "the end of the old revisions").await;
+        // An old revision stays for a rollback, and its end would count as writes of the restart.
+        eventually(RESTARTS_WITHIN, "all releases have ended", async || {
+            observe_for(SCRAPE_PAUSE, "running releases").await;
+            let running = self.operator.metrics().await?.sum("orlop_release_phase");
+            ensure!(running < 1.0, "{running} releases run");
+            Ok(())
+        })
+        .await?;
+        observe_for(SCRAPE_PAUSE, "the passes after the last release").await;
         let (case, began) = ("a restart", Instant::now());
         self.operator.kill().await?;
         eventually(RESTARTS_WITHIN, "the operator leads", async || {
@@ -149,7 +159,6 @@ impl Fleet {
         self.note(case, "until it leads", began.elapsed().as_secs_f64(), "s");
         let objects = f64::from(self.size * OBJECTS_OF_ONE);
         let metrics = eventually(RESTARTS_WITHIN, "each object has had a pass", async || {
-            // A scrape of a large fleet costs the operator much.
             observe_for(
                 Duration::from_millis((self.size * 5).into()),
                 "further passes",
