@@ -33,11 +33,10 @@ impl Poll for ReplicatedSource {
         kept: &mut Self::Kept,
         last: Option<Reading>,
     ) -> Result<Reading, ReadFailure> {
+        let last = last.as_ref();
         let has_gone_silent = |new: &Reading| {
-            last.as_ref().is_some_and(|last| {
-                nodes::has_gone_silent(&last.nodes, &new.nodes)
-                    || nodes::has_gone_silent(&last.sentinels, &new.sentinels)
-            })
+            nodes::has_gone_silent(last.map(|last| &last.nodes), &new.nodes)
+                || nodes::has_gone_silent(last.map(|last| &last.sentinels), &new.sentinels)
         };
         Ok(nodes::confirmed(has_gone_silent, || read(self, kept)).await)
     }

@@ -72,9 +72,8 @@ async fn confirmed<F: Future<Output = CacheReading>>(
     last: Option<&CacheReading>,
     read: impl FnMut() -> F,
 ) -> CacheReading {
-    let has_gone_silent = |new: &CacheReading| {
-        last.is_some_and(|last| nodes::has_gone_silent(&last.nodes, &new.nodes))
-    };
+    let last = last.map(|last| &last.nodes);
+    let has_gone_silent = |new: &CacheReading| nodes::has_gone_silent(last, &new.nodes);
     nodes::confirmed(has_gone_silent, read).await
 }
 

@@ -83,8 +83,11 @@ pub(crate) async fn confirmed<T, F: Future<Output = T>>(
     reading
 }
 
-pub(crate) fn has_gone_silent<View>(last: &Nodes<View>, new: &Nodes<View>) -> bool {
+/// Without a `last` reading, every silent node counts. The first poll follows a restart of the operator,
+/// which is when it has the least processor time.
+pub(crate) fn has_gone_silent<View>(last: Option<&Nodes<View>>, new: &Nodes<View>) -> bool {
     let is_silent = |node: &Node<View>| matches!(node.state, State::Unreachable(_));
+    let was_silent = |name: &String| last.and_then(|last| last.get(name)).is_some_and(is_silent);
     new.iter()
-        .any(|(name, node)| is_silent(node) && last.get(name).is_some_and(|it| !is_silent(it)))
+        .any(|(name, node)| is_silent(node) && !was_silent(name))
 }

@@ -250,15 +250,17 @@ async fn a_node_counts_as_unreachable_only_after_three_reads() {
         }
     };
     for (answered, reads) in [
-        (true, &[true][..]),
-        (true, &[false, false, true]),
-        (true, &[false, false, false]),
+        (Some(true), &[true][..]),
+        (Some(true), &[false, false, true]),
+        (Some(true), &[false, false, false]),
+        // The first poll after a restart of the operator.
+        (None, &[false, true]),
         // A node that is known to be down does not delay the polls.
-        (false, &[false]),
+        (Some(false), &[false]),
     ] {
         let mut left = reads.iter();
         let next = || std::future::ready(reading(*left.next().unwrap()));
-        let result = confirmed(Some(&reading(answered)), next).await;
+        let result = confirmed(answered.map(reading).as_ref(), next).await;
         assert_eq!((result, left.len()), (reading(reads[reads.len() - 1]), 0));
     }
 }
