@@ -13,7 +13,7 @@ use std::{
 use futures::{
     StreamExt as _,
     future::{BoxFuture, join_all},
-    stream::FuturesUnordered,
+    stream,
 };
 use prometheus_client::{
     collector::Collector,
@@ -113,15 +113,8 @@ impl Statistics {
 
 /// Runs the reads of servers with a time limit for each.
 async fn read_all(reads: Reads<'_>) -> Vec<Reading> {
-    let (mut running, mut readings) = (FuturesUnordered::new(), Vec::new());
-    for read in reads {
-        running.push(read_one(read));
-        if running.len() == AT_ONCE {
-            readings.extend(running.next().await);
-        }
-    }
-    readings.extend(running.collect::<Vec<_>>().await);
-    readings
+    let readings = stream::iter(reads.map(read_one)).buffer_unordered(AT_ONCE);
+    readings.boxed().collect().await
 }
 
 async fn read_one((labels, read): Read<'_>) -> Reading {
