@@ -159,6 +159,7 @@ impl Fleet {
         self.note(case, "until it leads", began.elapsed().as_secs_f64(), "s");
         let objects = f64::from(self.size * OBJECTS_OF_ONE);
         let metrics = eventually(RESTARTS_WITHIN, "each object has had a pass", async || {
+            // Shorter than `SCRAPE_PAUSE` in a small fleet, because this wait is measured.
             observe_for(
                 Duration::from_millis((self.size * 5).into()),
                 "further passes",

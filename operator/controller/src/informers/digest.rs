@@ -1,6 +1,6 @@
-//! What is read of many objects of Orlop's kinds at once.
+//! A summary of an object of Orlop, for code that reads many objects at once.
 //!
-//! Each scrape of the metrics reads all of them, and some changes read all of a namespace. To
+//! Each scrape of the metrics reads all objects, and some changes read all of a namespace. To
 //! [unpack](super::kept) them each time would take seconds in a large fleet. So a store keeps a small digest
 //! beside each such object, which is made once for each version.
 
@@ -15,6 +15,7 @@ use crate::{
 
 #[derive(Debug)]
 pub(crate) struct Digest {
+    /// The kind and the key of the object, by which the queues and the pollers know it.
     pub(crate) reader: Reader,
     application: Box<str>,
     component: Box<str>,

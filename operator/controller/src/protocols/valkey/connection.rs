@@ -20,8 +20,8 @@ const CONNECT_DEADLINE: Duration = Duration::from_secs(1);
 /// The [`message`] of a port on which nothing listens.
 pub(crate) const REFUSED: &str = "connection refused";
 
-/// A connection that is only its socket between two calls. One of the library has a task and about 25 KiB of
-/// buffers, and the operator keeps one open to each node of each cache.
+/// A connection that is only its socket between two calls. The operator keeps one open to each node of each
+/// cache, and the `MultiplexedConnection` of the crate `redis` would need a task and about 25 KiB for each.
 ///
 /// It is closed when a call ends before its answers, so no call gets the answer of an earlier one.
 #[derive(Debug)]
@@ -30,9 +30,9 @@ pub(crate) struct Connection(Option<TcpStream>);
 pub(crate) async fn connect(source: &ValkeySource, address: IpAddr) -> RedisResult<Connection> {
     let login = async {
         let mut connection = Connection(Some(TcpStream::connect((address, source.port)).await?));
-        let mut login = cmd("AUTH");
-        login.arg(&source.user).arg(source.password.reveal());
-        login.exec_async(&mut connection).await?;
+        let mut command = cmd("AUTH");
+        command.arg(&source.user).arg(source.password.reveal());
+        command.exec_async(&mut connection).await?;
         Ok(connection)
     };
     let login = timeout(CONNECT_DEADLINE, login).await;

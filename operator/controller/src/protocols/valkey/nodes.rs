@@ -83,8 +83,8 @@ pub(crate) async fn confirmed<T, F: Future<Output = T>>(
     reading
 }
 
-/// Without a `last` reading, every silent node counts. The first poll follows a restart of the operator,
-/// which is when it has the least processor time.
+/// Without a `last` reading, every silent node counts. That is the case after a restart of the operator, when
+/// it has the least processor time, and after a change of the pods.
 pub(crate) fn has_gone_silent<View>(last: Option<&Nodes<View>>, new: &Nodes<View>) -> bool {
     let is_silent = |node: &Node<View>| matches!(node.state, State::Unreachable(_));
     let was_silent = |name: &String| last.and_then(|last| last.get(name)).is_some_and(is_silent);
