@@ -1,6 +1,6 @@
 //! Metrics in the text format of Prometheus.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 use anyhow::{Result, ensure};
 
@@ -36,6 +36,12 @@ impl Metrics {
     #[must_use]
     pub fn sum(&self, name: &str) -> f64 {
         self.samples(name).map(|(_, value)| value).sum()
+    }
+
+    /// The growth of a counter in each second since the `earlier` metrics, which were read `elapsed` ago.
+    #[must_use]
+    pub fn rate(&self, name: &str, earlier: &Self, elapsed: Duration) -> f64 {
+        (self.sum(name) - earlier.sum(name)) / elapsed.as_secs_f64()
     }
 
     /// Sum over the label sets of a counter or gauge that name this namespace.

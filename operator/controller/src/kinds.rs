@@ -14,6 +14,11 @@ pub(crate) trait Primary: Reconcile + Watched {
         Self::FIELD_MANAGER.trim_start_matches("orlop-")
     }
 
+    /// An object without a status is not ready.
+    fn is_ready(&self) -> bool {
+        self.status().is_some_and(CommonStatus::is_ready)
+    }
+
     /// What the other objects in the namespace know about this one.
     fn neighbour(&self) -> Neighbour {
         let status = self.status().map(|it| it as &dyn CommonStatus);

@@ -7,6 +7,7 @@
 
 use std::{
     collections::{BTreeSet, HashMap, hash_map::Entry},
+    mem,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -16,10 +17,18 @@ use orlop_plan::{Answer, ReadFailure, Snapshot, Source};
 use tokio::{
     sync::Notify,
     task::AbortHandle,
-    time::{sleep, timeout},
+    time::{Instant, sleep, timeout},
 };
 
 use crate::{informers::Queues, key::Reader};
+
+/// The shortest deadline of any call within a poll. A poll that ends earlier has missed none.
+const SLOW_POLL: Duration = Duration::from_secs(1);
+/// Up to this number of pollers of one type, each keeps its interval. Beyond it, the [calm](Poll::is_calm) ones
+/// pause longer, so that together they make no more polls than these would.
+const POLLERS_AT_FULL_RATE: u32 = 100;
+/// The longest pause of a calm poller, in intervals. Plans distrust an answer that is ten seconds old.
+const CALM_INTERVALS_MAX: u32 = 5;
 
 /// How a source is polled.
 pub(crate) trait Poll: Source {
@@ -31,6 +40,16 @@ pub(crate) trait Poll: Source {
     const TIMEOUT: Duration;
     /// Whether a reader that changes to another source keeps the snapshot of the old one.
     const KEEPS_SNAPSHOT: bool = false;
+    /// Whether the first poll for a reader is repeated once if it was slow. After its restart, the operator
+    /// can be too busy to meet a deadline, and has no earlier answer. It would report a healthy server as
+    /// silent.
+    const REPEATS_SLOW_START: bool = false;
+
+    /// Whether the source is healthy by this reading, and survives a fault without the operator. Then only the
+    /// status waits for the next poll.
+    fn is_calm(_reading: &Self::Reading) -> bool {
+        false
+    }
 
     /// The pause after a poll of this source.
     fn interval(&self) -> Duration {
@@ -97,6 +116,7 @@ impl<S: Poll> PollersOf<S> {
     ) -> Option<Snapshot<S::Reading>> {
         let mut state = self.0.state();
         let mut kept = None;
+        let is_new_reader = !state.sources.contains_key(reader);
         if state.sources.get(reader) != source.as_ref() {
             let old = state.poller(reader).filter(|_| S::KEEPS_SNAPSHOT);
             kept = old.and_then(|poller| poller.snapshot.clone());
@@ -107,7 +127,7 @@ impl<S: Poll> PollersOf<S> {
         let poller = match state.pollers.entry(source) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => {
-                let poller = self.start(entry.key().clone(), kept);
+                let poller = self.start(entry.key().clone(), kept, is_new_reader);
                 entry.insert(poller)
             }
         };
@@ -125,9 +145,15 @@ impl<S: Poll> PollersOf<S> {
         self.0.state().sources.get(reader).cloned()
     }
 
-    fn start(&self, source: S, snapshot: Option<Snapshot<S::Reading>>) -> Poller<S::Reading> {
-        let poll_now = Arc::new(Notify::new());
-        let task = tokio::spawn(run(Arc::clone(&self.0), source, Arc::clone(&poll_now)));
+    fn start(
+        &self,
+        source: S,
+        snapshot: Option<Snapshot<S::Reading>>,
+        is_new_reader: bool,
+    ) -> Poller<S::Reading> {
+        let (shared, poll_now) = (Arc::clone(&self.0), Arc::new(Notify::new()));
+        let may_repeat = is_new_reader && S::REPEATS_SLOW_START;
+        let task = tokio::spawn(run(shared, source, Arc::clone(&poll_now), may_repeat));
         Poller {
             readers: BTreeSet::new(),
             snapshot,
@@ -162,13 +188,20 @@ impl<S: Poll> Shared<S> {
         Some(snapshot.answer.as_ref()?.value.clone())
     }
 
-    /// Stores the result of a poll. A change wakes the readers.
-    fn store(&self, source: &S, started: Timestamp, result: Result<S::Reading, ReadFailure>) {
+    /// Stores the result of a poll, and returns the pause before the next one. A change wakes the readers.
+    fn store(
+        &self,
+        source: &S,
+        started: Timestamp,
+        result: Result<S::Reading, ReadFailure>,
+    ) -> Duration {
         let mut state = self.state();
+        let pollers = state.pollers.len();
         // The last reader may be gone.
         let Some(poller) = state.pollers.get_mut(source) else {
-            return;
+            return source.interval();
         };
+        let is_calm = result.as_ref().is_ok_and(S::is_calm);
         let before = poller.snapshot.take();
         let snapshot = match result {
             Ok(value) => Snapshot {
@@ -190,6 +223,11 @@ impl<S: Poll> Shared<S> {
             for reader in &poller.readers {
                 self.queues.add(reader.clone());
             }
+        }
+        if is_calm && !is_new {
+            calm_pause(source.interval(), pollers)
+        } else {
+            source.interval()
         }
     }
 }
@@ -218,20 +256,35 @@ fn differs<T: PartialEq>(before: &Snapshot<T>, after: &Snapshot<T>) -> bool {
     before.failure != after.failure || old.map(|it| &it.value) != new.map(|it| &it.value)
 }
 
-/// Polls until the task is aborted.
-async fn run<S: Poll>(pollers: Arc<Shared<S>>, source: S, poll_now: Arc<Notify>) {
+/// For example three intervals with 300 pollers of the same type.
+fn calm_pause(interval: Duration, pollers: usize) -> Duration {
+    let most = POLLERS_AT_FULL_RATE * CALM_INTERVALS_MAX;
+    let pollers = u32::try_from(pollers).unwrap_or(most);
+    interval * pollers.clamp(POLLERS_AT_FULL_RATE, most) / POLLERS_AT_FULL_RATE
+}
+
+/// Polls until the task is aborted. For `may_repeat`, see [`Poll::REPEATS_SLOW_START`].
+async fn run<S: Poll>(
+    pollers: Arc<Shared<S>>,
+    source: S,
+    poll_now: Arc<Notify>,
+    mut may_repeat: bool,
+) {
     let mut kept = S::Kept::default();
     loop {
-        let started = Timestamp::now();
+        let (started, slow_at) = (Timestamp::now(), Instant::now() + SLOW_POLL);
         // Without the box, the task would reserve room for a poll between the polls too.
         let poll = Box::pin(source.read(&mut kept, pollers.last(&source)));
         let result = timeout(S::TIMEOUT, poll).await.unwrap_or_else(|_| {
             let message = format!("no answer within {} s", S::TIMEOUT.as_secs());
             Err(ReadFailure::Unreachable(message))
         });
-        pollers.store(&source, started, result);
+        if mem::take(&mut may_repeat) && Instant::now() >= slow_at {
+            continue;
+        }
+        let pause = pollers.store(&source, started, result);
         tokio::select! {
-            () = sleep(source.interval()) => (),
+            () = sleep(pause) => (),
             () = poll_now.notified() => (),
         }
     }

@@ -100,11 +100,11 @@ impl Fleet {
         observe_for(SETTLED, "the passes after the last change").await;
         let (before, began) = (self.operator.metrics().await?, Instant::now());
         observe_for(REST, "an operator at rest").await;
-        let (seconds, memory) = (began.elapsed().as_secs_f64(), self.operator.memory()?);
+        let (rested, memory) = (began.elapsed(), self.operator.memory()?);
         let began = Instant::now();
         let after = self.operator.metrics().await?;
         let scrape = began.elapsed();
-        let rate = |name| (after.sum(name) - before.sum(name)) / seconds;
+        let rate = |name| after.rate(name, &before, rested);
         let case = "at rest";
         self.note(case, "heap and stacks", mebibytes(memory.anonymous)?, "MiB");
         let cpu = rate("process_cpu_seconds_total") * 1000.0;

@@ -20,17 +20,14 @@ pub(crate) struct PoolGauges {
 impl Collector for PoolGauges {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> fmt::Result {
         let (mut waiting, mut finished) = (Vec::new(), Vec::new());
-        let pools = self.informers.store::<WorkerPool>();
-        for digest in pools.digests(None) {
-            let Some(pool) = pools.get(&digest.reader.1) else {
-                continue;
-            };
-            let (snapshots, queue) = (self.pollers.last(&digest.reader), pool.spec.source.queue());
-            let labels = |queue: &String| digest.labels([("queue", queue.clone())]);
+        for digest in self.informers.store::<WorkerPool>().digests(None) {
+            let snapshots = self.pollers.last(&digest.reader);
+            let queue = digest.queue.as_deref().unwrap_or_default();
+            let labels = |queue: &str| digest.labels([("queue", queue.to_owned())]);
             let gauge = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
-            if let Some((count, total)) = counts(&snapshots, &queue) {
-                waiting.push((labels(&queue), gauge(count)));
-                finished.push((labels(&queue), total));
+            if let Some((count, total)) = counts(&snapshots, queue) {
+                waiting.push((labels(queue), gauge(count)));
+                finished.push((labels(queue), total));
             }
             // Caches and databases do not count finished jobs.
             let counted = current(snapshots.job_queues.as_ref())

@@ -159,8 +159,7 @@ impl Samples {
         let status = object.status();
         let condition = |wanted| status.and_then(|status| status.condition(wanted));
         let reason = condition(ConditionType::Ready).map_or("", |ready| &ready.reason);
-        let is_ready = status.is_some_and(K::Status::is_ready);
-        self.add(Gauge::Ready, [("reason", reason)], is_ready);
+        self.add(Gauge::Ready, [("reason", reason)], object.is_ready());
         if let Some(protected) = condition(ConditionType::DataProtected) {
             let is_protected = protected.status == "True";
             self.add(

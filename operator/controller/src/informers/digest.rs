@@ -4,7 +4,9 @@
 //! [unpack](super::kept) them each time would take seconds in a large fleet. So a store keeps a small digest
 //! beside each such object, which is made once for each version.
 
-use orlop_crds::{CommonStatus, release::ReleasePhase};
+use std::any::Any;
+
+use orlop_crds::{DatabaseTier, WorkerPool, release::ReleasePhase};
 use orlop_plan::{Kind, Neighbour, labels};
 
 use crate::{
@@ -23,6 +25,10 @@ pub(crate) struct Digest {
     /// The phase of its release, while it has one.
     pub(crate) phase: Option<ReleasePhase>,
     pub(crate) samples: Box<[Sample]>,
+    /// The queue or topic of a WorkerPool.
+    pub(crate) queue: Option<Box<str>>,
+    /// Whether it is a DatabaseTier with a PostgreSQL that Orlop runs.
+    pub(crate) runs_postgres: bool,
     pub(super) neighbour: Neighbour,
     pub(super) needs_neighbours: bool,
     pub(super) waits_for_quota: bool,
@@ -41,12 +47,19 @@ impl Digest {
             (label(labels::PART_OF), label(labels::NAME))
         };
         let record = object.status().and_then(K::releases);
+        let any: &dyn Any = object;
+        let (pool, database) = (
+            any.downcast_ref::<WorkerPool>(),
+            any.downcast_ref::<DatabaseTier>(),
+        );
         Self {
             application: application.into(),
             component: component.into(),
-            is_ready: object.status().is_some_and(CommonStatus::is_ready),
+            is_ready: object.is_ready(),
             phase: record.and_then(|record| Some(record.release.as_ref()?.phase)),
             samples: Sample::all_of(object).into(),
+            queue: pool.map(|pool| pool.spec.source.queue().into()),
+            runs_postgres: database.is_some_and(|database| database.spec.postgres.is_some()),
             neighbour: object.neighbour(),
             needs_neighbours: object.needs_neighbours(),
             waits_for_quota: record.is_some_and(|record| record.shortage.is_some()),

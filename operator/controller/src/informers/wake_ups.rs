@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, ResourceQuota};
 use kube::Resource;
-use orlop_crds::{AppPlatform, CommonStatus, EnvironmentNamespace};
+use orlop_crds::{AppPlatform, EnvironmentNamespace};
 use orlop_plan::{Kind, ObjectName};
 
 use super::{Digest, Informers, Queues, Turn, store::Change};
@@ -72,9 +72,10 @@ pub(super) fn primary_changed<K: Primary>(
     let key = ObjectKey::of(state.meta());
     child_changed(change, informers, queues);
     let both = change.before.as_deref().zip(change.after.as_deref());
+    let is_ready = |state: &Option<Arc<K>>| state.as_deref().is_some_and(K::is_ready);
     if change.changes_spec()
         || both.is_some_and(|(before, after)| after.has_news_for_readers(before))
-        || is_ready(change.before.as_deref()) != is_ready(change.after.as_deref())
+        || is_ready(&change.before) != is_ready(&change.after)
     {
         queues.add_readers(&key.namespace, &ObjectName::new(K::KIND, &key.name));
     }
@@ -125,11 +126,6 @@ pub(super) fn namespace_changed(
         wake_namespace(name, informers, queues);
     }
     queues.add_readers("", &ObjectName::new(Kind::Namespace, name));
-}
-
-fn is_ready<K: Primary>(state: Option<&K>) -> bool {
-    let status = state.and_then(K::status);
-    status.is_some_and(CommonStatus::is_ready)
 }
 
 /// Wakes the objects of the namespace whose release waits for quota, and the one that reports its use.

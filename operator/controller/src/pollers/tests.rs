@@ -66,12 +66,12 @@ fn reader(name: &str) -> Reader {
     (Kind::AppService, ObjectKey::new("test", name))
 }
 
-struct Setup {
-    pollers: PollersOf<Counter>,
+struct Setup<S: Poll> {
+    pollers: PollersOf<S>,
     queues: Arc<Queues>,
 }
 
-impl Setup {
+impl<S: Poll> Setup<S> {
     fn new() -> Self {
         let queues = Arc::new(Queues::new(&Metrics::new()));
         Self {
@@ -158,4 +158,78 @@ async fn poll_now_starts_a_poll_immediately() {
         tokio::task::yield_now().await;
     }
     assert_eq!(start.elapsed(), Duration::ZERO);
+}
+
+/// A source whose first polls hang. Its reading never changes, and is whether it is calm.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Steady {
+    counter: Counter,
+    number: usize,
+    hanging_polls: u32,
+    is_calm: bool,
+}
+
+impl Steady {
+    fn new(number: usize, hanging_polls: u32, is_calm: bool) -> Self {
+        Self {
+            counter: Counter::new("steady"),
+            number,
+            hanging_polls,
+            is_calm,
+        }
+    }
+}
+
+impl Source for Steady {
+    type Reading = bool;
+}
+
+impl Poll for Steady {
+    type Kept = ();
+
+    const INTERVAL: Duration = Duration::from_secs(1);
+    const TIMEOUT: Duration = Duration::from_secs(3);
+    const REPEATS_SLOW_START: bool = true;
+
+    fn is_calm(reading: &bool) -> bool {
+        *reading
+    }
+
+    async fn read(&self, (): &mut (), _last: Option<bool>) -> Result<bool, ReadFailure> {
+        if self.counter.polls.fetch_add(1, Ordering::Relaxed) < self.hanging_polls {
+            std::future::pending::<()>().await;
+        }
+        Ok(self.is_calm)
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_first_source_of_a_reader_may_miss_one_deadline() {
+    let setup = Setup::new();
+    let first_poll_fails = async |name, source| {
+        setup.pollers.snapshot(&reader(name), Some(source));
+        assert_eq!(setup.woken().await, name);
+        setup.pollers.last(&reader(name)).unwrap().failure.is_some()
+    };
+    assert!(!first_poll_fails("late", Steady::new(0, 1, false)).await);
+    assert!(first_poll_fails("silent", Steady::new(1, u32::MAX, false)).await);
+    // New pods make a new source, and a failover must not wait for a second poll.
+    assert!(first_poll_fails("late", Steady::new(2, 1, false)).await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn many_calm_sources_are_polled_less_often_and_the_others_are_not() {
+    for (sources, pause_secs) in [(100, 1), (300, 3), (1_000, 5)] {
+        let setup = Setup::new();
+        let all = (0..sources).map(|number| Steady::new(number, 0, number > 0));
+        let all: Vec<_> = all.collect();
+        for source in &all {
+            let reader = reader(&source.number.to_string());
+            setup.pollers.snapshot(&reader, Some(source.clone()));
+        }
+        sleep(Duration::from_millis(31_500)).await;
+        assert_eq!(all[0].counter.polls(), 32);
+        // The first reading is news, so the second poll follows after one interval.
+        assert_eq!(all[1].counter.polls(), 2 + 30 / pause_secs);
+    }
 }

@@ -29,6 +29,7 @@ impl Poll for AgentsSource {
 
     const INTERVAL: Duration = Duration::from_secs(2);
     const TIMEOUT: Duration = Duration::from_secs(5);
+    const REPEATS_SLOW_START: bool = true;
 
     async fn read(
         &self,

@@ -35,6 +35,7 @@ impl Poll for JobQueuesSource {
     const TIMEOUT: Duration = Duration::from_secs(5);
     /// The host changes with each failover of a cache.
     const KEEPS_SNAPSHOT: bool = true;
+    const REPEATS_SLOW_START: bool = true;
 
     async fn read(
         &self,

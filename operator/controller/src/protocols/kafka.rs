@@ -30,6 +30,7 @@ impl Poll for KafkaSource {
     const INTERVAL: Duration = Duration::from_secs(1);
     /// The agent asks Kafka several questions, and waits two seconds for one that a lost node got.
     const TIMEOUT: Duration = Duration::from_secs(6);
+    const REPEATS_SLOW_START: bool = true;
 
     async fn read(
         &self,

@@ -68,14 +68,13 @@ impl Servers for Databases {
 
     fn reads<'a>(&'a self, context: &'a Context) -> Reads<'a> {
         let mut known = std::mem::take(&mut *self.passwords());
-        let store = context.informers.store::<DatabaseTier>();
-        let all = store.digests(None).into_iter();
-        Box::new(all.filter_map(move |database| {
+        let all = context.informers.store::<DatabaseTier>().digests(None);
+        let own = all.into_iter().filter(|database| database.runs_postgres);
+        Box::new(own.map(move |database| {
             let key = database.reader.1.clone();
-            store.get(&key)?.spec.postgres.as_ref()?;
             let password = known.remove(&key);
             let read = read_one(context, key, password, self);
-            Some((database.labels([]), read.boxed()))
+            (database.labels([]), read.boxed())
         }))
     }
 }

@@ -287,7 +287,7 @@ async fn rest(namespace: &TestNamespace, operator: &Operator, case: &str) -> Res
     let before = operator.metrics().await?;
     observe_for(REST, "an operator at rest").await;
     let after = operator.metrics().await?;
-    let each_second = |name| (after.sum(name) - before.sum(name)) / REST.as_secs_f64();
+    let each_second = |name| after.rate(name, &before, REST);
     let requests = each_second("rest_client_requests_total");
     let cpu = (each_second(CPU_SECONDS) * 1000.0).round();
     figure(&format!("fleet.{case}.cpu-at-rest"), cpu, "millicores");

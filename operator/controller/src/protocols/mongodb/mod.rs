@@ -36,6 +36,7 @@ impl Poll for MongoDbSource {
 
     const INTERVAL: Duration = Duration::from_secs(2);
     const TIMEOUT: Duration = Duration::from_secs(6);
+    const REPEATS_SLOW_START: bool = true;
 
     async fn read(&self, (): &mut (), _last: Option<Reading>) -> Result<Reading, ReadFailure> {
         let running = self.nodes.iter().filter_map(|node| Some((node, node.ip?)));

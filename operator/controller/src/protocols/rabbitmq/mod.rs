@@ -49,6 +49,7 @@ impl Poll for RabbitMqSource {
     const INTERVAL: Duration = Duration::from_secs(1);
     /// A cluster is read in two steps, and each may wait for a lost node.
     const TIMEOUT: Duration = Duration::from_secs(6);
+    const REPEATS_SLOW_START: bool = true;
 
     /// An external broker may serve others too, and refreshes its statistics only every five seconds.
     fn interval(&self) -> Duration {

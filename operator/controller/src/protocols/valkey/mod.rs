@@ -14,7 +14,7 @@ use orlop_plan::{
         self, CacheReading,
         action::{Command, NodeRef},
         moves::MoveEntry,
-        reading::{NodeId, NodeView, Replication},
+        reading::{NodeId, NodeView, Replication, State},
     },
 };
 use redis::{RedisError, pipe};
@@ -57,6 +57,12 @@ impl Poll for ValkeySource {
     const INTERVAL: Duration = Duration::from_secs(1);
     /// Enough for [`nodes::READS_MAX`] reads that all reach [`NODE_DEADLINE`].
     const TIMEOUT: Duration = Duration::from_secs(5);
+
+    /// The cluster replaces a lost primary itself, and the proxies follow it.
+    fn is_calm(reading: &CacheReading) -> bool {
+        let mut nodes = reading.nodes.values();
+        nodes.all(|node| matches!(&node.state, State::Up(view) if view.serves))
+    }
 
     async fn read(
         &self,
