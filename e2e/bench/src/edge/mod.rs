@@ -1,7 +1,7 @@
-//! The edge beside a plain nginx with upstream keep-alive, and releases under load.
+//! The edge beside two short configurations of its nginx, and releases under load.
 //!
-//! Both proxies lead to the same service. The speed of a shared machine changes within seconds, so
-//! each round measures both for one second, and the result is the median of the rounds' ratios.
+//! All proxies lead to the same service. The speed of a shared machine changes within seconds, so
+//! each round measures each for one second, and the result is the median of the rounds' ratios.
 
 mod plain_nginx;
 mod throughput;
@@ -11,7 +11,10 @@ use std::time::Duration;
 use anyhow::Result;
 use orlop_suites::{Load, RequestStream, TestNamespace, in_namespace, observe_for};
 
-use self::throughput::requests_per_second;
+use self::{
+    plain_nginx::{EQUIPPED, PLAIN},
+    throughput::requests_per_second,
+};
 use crate::{
     release::{
         app::{App, Server, Tool},
@@ -39,7 +42,6 @@ pub(crate) struct Args {
 /// Time in which the last old revision ends.
 const AFTER_THE_LAST: Duration = Duration::from_secs(30);
 const ORLOP: &str = "orlop";
-const PLAIN: &str = "nginx with keep-alive";
 
 pub(crate) async fn run(args: &Args) -> Result<Vec<Row>> {
     let mut rows = Vec::new();
@@ -56,19 +58,26 @@ pub(crate) async fn run(args: &Args) -> Result<Vec<Row>> {
 
 async fn compare(args: &Args, app: &App, namespace: &TestNamespace) -> Result<Vec<Row>> {
     let [service, edge] = app.addresses().await?;
-    let plain = plain_nginx::start(namespace, &app.edge(), service).await?;
-    let (mut of_edge, mut of_plain) = (Vec::new(), Vec::new());
+    let plain = plain_nginx::start(namespace, &PLAIN, &app.edge(), service).await?;
+    let equipped = plain_nginx::start(namespace, &EQUIPPED, &app.edge(), service).await?;
+    let (mut of_edge, mut of_plain, mut of_equipped) = (Vec::new(), Vec::new(), Vec::new());
     for round in 0..args.rounds {
-        let mut turns = [(plain, &mut of_plain), (edge, &mut of_edge)];
-        // Neither proxy is always the first.
-        turns.rotate_left(round % 2);
+        let mut turns = [
+            (plain, &mut of_plain),
+            (edge, &mut of_edge),
+            (equipped, &mut of_equipped),
+        ];
+        // No proxy is always the first.
+        turns.rotate_left(round % 3);
         for (proxy, rates) in turns {
             rates.push(requests_per_second(proxy, args.connections).await?);
         }
     }
-    let shares = of_edge.iter().zip(&of_plain);
-    let shares: Vec<_> = shares.map(|(edge, plain)| 100.0 * edge / plain).collect();
-    let (edge, plain) = (quartile(&of_edge, 2), quartile(&of_plain, 2));
+    let share_of = |peer: &[f64], number| {
+        let rounds = of_edge.iter().zip(peer);
+        let shares: Vec<_> = rounds.map(|(edge, peer)| 100.0 * edge / peer).collect();
+        quartile(&shares, number)
+    };
     let case = format!("GET requests over {} connections", args.connections);
     let row = |tool: &str, metric: &str, value, unit| Row {
         tool: tool.to_owned(),
@@ -77,17 +86,27 @@ async fn compare(args: &Args, app: &App, namespace: &TestNamespace) -> Result<Ve
         value,
         unit,
     };
-    Ok(vec![
-        row(ORLOP, "requests per second, median", edge, "/s"),
-        row(PLAIN, "requests per second, median", plain, "/s"),
+    let rate = |tool, rates| {
         row(
-            ORLOP,
-            "share of the plain nginx, median",
-            quartile(&shares, 2),
-            "%",
+            tool,
+            "requests per second, median",
+            quartile(rates, 2),
+            "/s",
+        )
+    };
+    let share = |metric, peer, number| row(ORLOP, metric, share_of(peer, number), "%");
+    Ok(vec![
+        rate(ORLOP, &of_edge),
+        rate(PLAIN.title, &of_plain),
+        rate(EQUIPPED.title, &of_equipped),
+        share("share of the plain nginx, median", &of_plain, 2),
+        share("share, first quartile", &of_plain, 1),
+        share("share, third quartile", &of_plain, 3),
+        share(
+            "share of the nginx with its headers and log, median",
+            &of_equipped,
+            2,
         ),
-        row(ORLOP, "share, first quartile", quartile(&shares, 1), "%"),
-        row(ORLOP, "share, third quartile", quartile(&shares, 3), "%"),
     ])
 }
 
