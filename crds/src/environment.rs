@@ -50,6 +50,13 @@ pub struct EnvironmentSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_security: Option<PodSecurity>,
 
+    /// The additional operator that gets the namespaces, by its name in `operator.additional` of the
+    /// chart. It becomes their label `orlop.dev/operator`. Default: each namespace keeps the label that it
+    /// has got from others.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 63), regex(pattern = rules::NAMESPACE))]
+    pub operator: Option<String>,
+
     #[serde(flatten)]
     pub settings: EnvironmentNamespaceSpec,
 }

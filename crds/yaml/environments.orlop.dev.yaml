@@ -271,6 +271,15 @@ spec:
                 - Isolated
                 - Open
                 type: string
+              operator:
+                description: |-
+                  The additional operator that gets the namespaces, by its name in `operator.additional` of the
+                  chart. It becomes their label `orlop.dev/operator`. Default: each namespace keeps the label that it
+                  has got from others.
+                maxLength: 63
+                minLength: 1
+                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                type: string
               podSecurity:
                 description: |-
                   Level of the Pod Security Standards that new pods must meet. All pods of Orlop meet

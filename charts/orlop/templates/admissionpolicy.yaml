@@ -58,9 +58,10 @@ spec:
     message: the operator of Orlop does not change applications, backups and restores
   - expression: >-
       variables.kind != 'Namespace' || oldObject == null || object != null &&
-      [object, oldObject].all(it, it.metadata.labels.all(key, key == 'pod-security.kubernetes.io/enforce' ||
+      [object, oldObject].all(it, it.metadata.labels.all(key,
+        key in ['pod-security.kubernetes.io/enforce', 'orlop.dev/operator'] ||
         object.metadata.labels[?key] == oldObject.metadata.labels[?key]))
-    message: the operator of Orlop changes no label of a namespace but its Pod Security level
+    message: the operator of Orlop changes no label of a namespace but its Pod Security level and its operator
   - expression: >-
       oldObject == null || variables.kind == 'Namespace' ||
       oldObject.metadata.?labels.orValue({}).exists(key, key in ['orlop.dev/owner', 'orlop.dev/owner-kind']) ||

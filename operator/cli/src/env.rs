@@ -71,6 +71,7 @@ fn of_environment(environment: &Environment, style: Style) -> String {
         .map(|it| (it.name.as_str(), &it.usage));
     text(
         &environment.name_any(),
+        environment.metadata.generation,
         &status,
         &namespaces.collect::<Vec<_>>(),
         style,
@@ -83,18 +84,26 @@ fn of_namespace(namespace: &EnvironmentNamespace, style: Style) -> String {
         namespace.status.clone().unwrap_or_default(),
     );
     let environment = namespace.labels().get(labels::OWNER_NAME).unwrap_or(&name);
-    text(environment, &status, &[(&name, &status.usage)], style)
+    let (generation, usage) = (namespace.metadata.generation, [(&*name, &status.usage)]);
+    text(environment, generation, &status, &usage, style)
 }
 
+/// `generation`: that of the object, with which an outdated status is told from a current one.
 fn text(
     name: &str,
+    generation: Option<i64>,
     status: &impl CommonStatus,
     namespaces: &[(&str, &Usage)],
     style: Style,
 ) -> String {
     let message = |kind| status.condition(kind).map(|it| it.message.as_str());
-    let ready = message(ConditionType::Ready)
-        .unwrap_or("no operator has processed it; one with `watchNamespaces` ignores Environments");
+    let ready = match message(ConditionType::Ready) {
+        None => "no operator has processed it; one with `watchNamespaces` ignores Environments",
+        Some(_) if status.observed_generation() != generation => {
+            "no operator has processed its last change, so the following is outdated; if that stays so, run `orlop doctor`"
+        }
+        Some(message) => message,
+    };
     let network = message(ConditionType::Isolated).unwrap_or("not isolated");
     let head = [
         format!("Environment/{name}: {ready}"),
@@ -146,4 +155,29 @@ fn application(namespace: &str, state: &ApplicationState) -> Vec<Cell> {
             None => Cell::plain("fits"),
         },
     ]
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    #[test]
+    fn the_status_of_an_earlier_spec_is_shown_as_outdated() {
+        let shown = |generation: i64| {
+            let ready = json!({
+                "type": "Ready", "status": "True", "reason": "Available", "message": "1 of 1 namespaces",
+                "lastTransitionTime": "2027-01-01T00:00:00Z",
+            });
+            let environment = json!({
+                "metadata": {"name": "live", "generation": generation},
+                "spec": {"namespaces": ["shop"]},
+                "status": {"observedGeneration": 1, "conditions": [ready]},
+            });
+            of_environment(&from_value(environment).unwrap(), Style::PLAIN)
+        };
+        assert!(shown(1).starts_with("Environment/live: 1 of 1 namespaces\n"));
+        assert!(shown(2).contains("outdated") && !shown(2).contains("1 of 1"));
+    }
 }

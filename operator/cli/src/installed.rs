@@ -21,7 +21,12 @@ pub(crate) fn container(operator: &Deployment) -> Option<&Container> {
 /// The additional operator with this name. It has the namespaces whose label names it.
 pub(crate) fn additional<'a>(operators: &'a [Deployment], name: &str) -> Option<&'a Deployment> {
     let mut operators = operators.iter();
-    operators.find(|operator| options(operator, OWN_NAME).contains(&name))
+    operators.find(|operator| own_name(operator) == Some(name))
+}
+
+/// The name of an additional operator, or `None` for a main one.
+pub(crate) fn own_name(operator: &Deployment) -> Option<&str> {
+    options(operator, OWN_NAME).pop()
 }
 
 /// The main operator that watches the namespace. Its additional operators have the same settings.
@@ -29,8 +34,7 @@ pub(crate) fn watching<'a>(operators: &'a [Deployment], namespace: &str) -> Opti
     let mut operators = operators.iter().filter(|it| container(it).is_some());
     operators.find(|operator| {
         let watched = options(operator, "--watch-namespace=");
-        options(operator, OWN_NAME).is_empty()
-            && (watched.is_empty() || watched.contains(&namespace))
+        own_name(operator).is_none() && (watched.is_empty() || watched.contains(&namespace))
     })
 }
 

@@ -17,7 +17,7 @@ use prometheus_client::{
 
 pub(crate) use self::{pools::PoolGauges, status::Sample};
 use crate::{
-    informers::{Digest, Informers, Queues},
+    informers::{Digest, Informers, Queues, Turn},
     kinds::Primary,
     metrics::{KindLabel, QueueLabels},
     queue::{Queue, Snapshot},
@@ -80,7 +80,10 @@ impl Collector for Gauges {
             phases,
         )?;
 
-        status::encode(&mut encoder, &self.informers.digests(None))
+        status::encode(
+            &mut encoder,
+            &own(self.informers.digests(None), &self.informers),
+        )
     }
 }
 
@@ -95,7 +98,7 @@ struct Counts {
 
 impl Counts {
     fn of<K: Primary>(informers: &Informers) -> Self {
-        let objects = informers.store::<K>().digests(None);
+        let objects = own(informers.store::<K>().digests(None), informers);
         let count = |is_counted: &dyn Fn(&Digest) -> bool| {
             number(objects.iter().filter(|object| is_counted(object)).count())
         };
@@ -114,6 +117,13 @@ impl Counts {
             phases: phases.map(in_phase).collect(),
         }
     }
+}
+
+/// The main operator also keeps the EnvironmentNamespaces of the others. If both reported them, a sum over all
+/// operators would count them twice.
+fn own(mut objects: Vec<Arc<Digest>>, informers: &Informers) -> Vec<Arc<Digest>> {
+    objects.retain(|object| informers.division.turn(&object.reader.1.namespace) != Turn::Other);
+    objects
 }
 
 pub(crate) fn family<L: EncodeLabelSet, V: EncodeGaugeValue + Debug>(

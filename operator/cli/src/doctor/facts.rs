@@ -24,6 +24,9 @@ use crate::{
     failure, installed,
 };
 
+/// The label of an operator's Deployment that names its release of the chart.
+const HELM_RELEASE: &str = "app.kubernetes.io/instance";
+
 /// A list is `None` if the user may not read it.
 #[derive(Default)]
 pub(super) struct Facts {
@@ -45,11 +48,12 @@ pub(super) struct Facts {
     pub(super) pods: Vec<Pod>,
     /// The policies in the namespace of applications.
     pub(super) policies: Option<Vec<NetworkPolicy>>,
+    /// One entry for each pod of the operators that were [installed together](Self::installed_together).
+    pub(super) memory: Vec<Memory>,
     /// The following facts are about the [operator of the namespace](Self::operator).
     pub(super) operator_namespace: Option<Namespace>,
     pub(super) operator_policies: Option<Vec<NetworkPolicy>>,
     pub(super) is_blind_to_nodes: bool,
-    pub(super) memory: Vec<Memory>,
     /// Its pull Secrets that the namespace of applications lacks.
     pub(super) missing_secrets: Vec<String>,
     /// The kinds that the user may not read.
@@ -94,6 +98,8 @@ impl Facts {
         facts.pods = operators.into_iter().chain(created).flatten().collect();
         if let Some(operator) = facts.operator().cloned() {
             facts.read_about(&operator, client).await?;
+        }
+        for operator in facts.installed_together() {
             facts.read_memory(&operator, cluster).await;
         }
         Ok(facts)
@@ -107,6 +113,19 @@ impl Facts {
 
     pub(super) fn additional_operator(&self) -> Option<&Deployment> {
         installed::additional(self.operators.as_deref()?, self.served_by.as_deref()?)
+    }
+
+    /// The operator of the namespace, and the others from its release of the chart. Each matters to the
+    /// namespace or to the one who runs the cluster: the main one has all Environments.
+    pub(super) fn installed_together(&self) -> Vec<Deployment> {
+        let release = |operator: &Deployment| {
+            let instance = operator.labels().get(HELM_RELEASE).cloned();
+            (operator.namespace(), instance)
+        };
+        let own = self.operator().map(release);
+        let all = self.operators.iter().flatten();
+        let together = all.filter(|operator| own == Some(release(operator)));
+        together.cloned().collect()
     }
 
     async fn read_about(&mut self, operator: &Deployment, client: Client) -> anyhow::Result<()> {
@@ -167,8 +186,11 @@ impl Facts {
             } else {
                 None
             };
-            let pod = pod.clone();
-            self.memory.push(Memory { pod, resident });
+            self.memory.push(Memory {
+                pod: pod.clone(),
+                additional: installed::own_name(operator).map(str::to_owned),
+                resident,
+            });
         }
     }
 

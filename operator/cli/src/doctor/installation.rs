@@ -23,7 +23,10 @@ pub(super) fn findings(facts: &Facts) -> Vec<Finding> {
             .map(|all| absent(all, facts))
             .collect();
     };
-    let mut findings = vec![state(operator)];
+    let together = facts.installed_together();
+    let others = together.iter().filter(|other| *other != operator);
+    let failing = others.map(state).filter(|finding| finding.fix.is_some());
+    let mut findings: Vec<_> = [state(operator)].into_iter().chain(failing).collect();
     if let Some(name) = &facts.served_by
         && facts.additional_operator().is_none()
     {

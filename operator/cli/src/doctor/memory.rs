@@ -21,6 +21,8 @@ const METRICS_BYTES_MAX: usize = 256 << 20;
 /// The memory of one pod of the operator.
 pub(super) struct Memory {
     pub(super) pod: Pod,
+    /// The name of its operator, unless that is the main one.
+    pub(super) additional: Option<String>,
     /// In bytes, or why they are unknown. `None` if the pod does not run, or the user may not ask it.
     pub(super) resident: Option<Result<u64, String>>,
 }
@@ -61,7 +63,7 @@ impl Memory {
         let (name, limit) = (self.pod.name_any(), limit(&self.pod));
         if let Some(limit) = limit.filter(|_| was_killed(&self.pod)) {
             let detail = format!("{name} was killed for lack of memory");
-            return Some(Finding::warning(SUBJECT, detail, raise(limit)));
+            return Some(Finding::warning(SUBJECT, detail, self.raise(limit)));
         }
         let resident = match self.resident.clone()? {
             Ok(resident) => resident,
@@ -72,7 +74,10 @@ impl Memory {
                 return Some(Finding::warning(SUBJECT, detail, fix));
             }
         };
-        let uses = format!("the operator uses {}", size(resident));
+        let uses = match &self.additional {
+            Some(name) => format!("the operator '{name}' uses {}", size(resident)),
+            None => format!("the operator uses {}", size(resident)),
+        };
         Some(match limit {
             None => Finding::ok(SUBJECT, format!("{uses}, and has no limit")),
             Some(limit) if resident <= limit / 2 => {
@@ -80,17 +85,21 @@ impl Memory {
             }
             Some(limit) => {
                 let detail = format!("{uses}, which is more than half of {}", size(limit));
-                Finding::warning(SUBJECT, detail, raise(resident))
+                Finding::warning(SUBJECT, detail, self.raise(resident))
             }
         })
     }
-}
 
-/// Names a limit of which the need is at most a third, so that the warning does not return soon.
-fn raise(needed: u64) -> String {
-    let limit = needed.saturating_mul(3).checked_next_power_of_two();
-    let limit = Amount::whole(limit.unwrap_or(u64::MAX)).text(true);
-    format!("set `resources.limits.memory={limit}` of the chart")
+    /// Names a limit of which the need is at most a third, so that the warning does not return soon.
+    fn raise(&self, needed: u64) -> String {
+        let limit = needed.saturating_mul(3).checked_next_power_of_two();
+        let limit = Amount::whole(limit.unwrap_or(u64::MAX)).text(true);
+        let setting = format!("set `resources.limits.memory={limit}`");
+        match &self.additional {
+            Some(name) => format!("{setting} for '{name}' in `operator.additional` of the chart"),
+            None => format!("{setting} of the chart"),
+        }
+    }
 }
 
 /// The status has the limit that is in effect, also after a resize of the pod.

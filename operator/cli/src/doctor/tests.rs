@@ -55,6 +55,7 @@ fn memory(resident_mib: Result<u64, &str>, container: &Value) -> memory::Memory 
     });
     memory::Memory {
         pod: all([pod]).remove(0),
+        additional: None,
         resident: Some(resident_mib.map(|mib| mib << 20).map_err(str::to_owned)),
     }
 }
@@ -125,6 +126,16 @@ fn one_pod_of_the_operator_that_lacks_memory_is_found() {
         ),
         (memory(Ok(20), &killed), ["was killed", "memory=2Gi`"]),
         (memory(Err("no answer"), &json!({})), ["no answer", "again"]),
+        (
+            memory::Memory {
+                additional: Some("second".to_owned()),
+                ..memory(Ok(257), &json!({}))
+            },
+            [
+                "'second' uses",
+                "1Gi` for 'second' in `operator.additional`",
+            ],
+        ),
     ] {
         assert_finds(|facts| facts.memory.push(pod), Severity::Warning, words);
     }
@@ -189,28 +200,50 @@ fn storage_classes_that_data_services_cannot_use_are_found() {
     }
 }
 
+/// Installs the operator `second` beside the main one. `stopped` is the position of one without pods.
+fn add_second_operator(facts: &mut Facts, label: Option<&str>, stopped: Option<usize>) {
+    let mut second = operator(&json!({"args": ["--operator-name=second"]}));
+    second["metadata"]["name"] = "orlop-operator-second".into();
+    let mut of_other_release = operator(&json!({"args": ["--watch-namespace=blog"]}));
+    of_other_release["metadata"]["labels"] = json!({"app.kubernetes.io/instance": "blog"});
+    of_other_release["status"] = Value::Null;
+    let mut operators = [second, operator(&json!({})), of_other_release];
+    if let Some(position) = stopped {
+        operators[position]["status"] = Value::Null;
+    }
+    facts.operators = Some(all(operators));
+    facts.served_by = label.map(str::to_owned);
+}
+
 #[test]
-fn the_operator_that_the_label_of_the_namespace_names_is_checked() {
-    let with_label = |facts: &mut Facts, label: Option<&str>| {
-        let mut stopped = operator(&json!({"args": ["--operator-name=second"]}));
-        stopped["metadata"]["name"] = "orlop-operator-second".into();
-        stopped["status"] = Value::Null;
-        facts.operators = Some(all([stopped, operator(&json!({}))]));
-        facts.served_by = label.map(str::to_owned);
-    };
+fn the_label_of_the_namespace_names_its_operator() {
+    for (label, position) in [(Some("second"), 0), (None, 1), (Some("secnod"), 1)] {
+        let mut facts = healthy();
+        add_second_operator(&mut facts, label, None);
+        let operators = facts.operators.as_ref().unwrap();
+        assert_eq!(facts.operator(), operators.get(position));
+    }
     assert_finds(
-        |facts| with_label(facts, Some("second")),
-        Severity::Problem,
-        ["orlop-operator-second are not ready", "kubectl logs"],
-    );
-    assert_finds(
-        |facts| with_label(facts, Some("secnod")),
+        |facts| add_second_operator(facts, Some("secnod"), None),
         Severity::Warning,
         ["'secnod', which is not installed", "operator.additional"],
     );
-    let mut facts = healthy();
-    with_label(&mut facts, None);
-    assert_eq!(facts.operator(), facts.operators.as_ref().unwrap().last());
+}
+
+#[test]
+fn each_stopped_operator_of_the_release_is_found_from_every_namespace() {
+    for label in [None, Some("second")] {
+        for (position, name) in ["orlop-operator-second", "orlop-operator"]
+            .iter()
+            .enumerate()
+        {
+            assert_finds(
+                |facts| add_second_operator(facts, label, Some(position)),
+                Severity::Problem,
+                [&format!("{name} are not ready"), "kubectl logs"],
+            );
+        }
+    }
 }
 
 #[test]

@@ -62,6 +62,16 @@ fn a_namespace_gets_its_quota_its_limits_and_its_roles_and_loses_them_but_is_nev
 }
 
 #[test]
+fn a_new_namespace_is_created_with_the_label_of_its_operator() {
+    let world = World::with_environment(&json!({"operator": "payments"}));
+    let namespace = world.get(Kind::Namespace, "coast");
+    assert_eq!(
+        namespace["metadata"]["labels"][labels::SERVED_BY],
+        "payments"
+    );
+}
+
+#[test]
 fn a_second_environment_reports_the_first_changes_nothing_there_and_takes_over_when_it_is_free() {
     let mut world = World::with_environment(&json!({}));
     let second =

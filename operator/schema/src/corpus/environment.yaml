@@ -1,5 +1,5 @@
-# The documents together set each field, as in app_service.yaml. Without `namespaces` and `podSecurity`,
-# they are also those of an EnvironmentNamespace.
+# The documents together set each field, as in app_service.yaml. Without `namespaces`, `podSecurity`
+# and `operator`, they are also those of an EnvironmentNamespace.
 apiVersion: orlop.dev/v1alpha1
 kind: Environment
 metadata:
@@ -9,6 +9,7 @@ metadata:
 spec:
   namespaces: [shop]
   podSecurity: Baseline
+  operator: payments
   quota: {disk: 10Gi}
   containers:
     defaultRequests: {cpu: 10m, memory: 32Mi}

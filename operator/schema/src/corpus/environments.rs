@@ -8,7 +8,7 @@ use super::{databases, objects::Relation, tiers::edit};
 pub(super) fn of_namespace(mut seed: Value) -> Value {
     seed["kind"] = "EnvironmentNamespace".into();
     if let Some(spec) = seed["spec"].as_object_mut() {
-        spec.retain(|name, _| name != "namespaces" && name != "podSecurity");
+        spec.retain(|name, _| !["namespaces", "podSecurity", "operator"].contains(&name.as_str()));
     }
     seed
 }

@@ -7,7 +7,8 @@ use std::{collections::BTreeMap, time::Duration};
 
 use anyhow::{Result, ensure};
 use jiff::Timestamp;
-use kube::api::ListParams;
+use k8s_openapi::api::core::v1::Namespace;
+use kube::{Api, ResourceExt as _, api::ListParams};
 use orlop_suites::{
     Cluster, OPERATOR_NAMESPACE, Operator, TestEnvironment, TestNamespace, WAIT_MAX, eventually,
     fixture, in_environment, observe_for, repository, with,
@@ -38,7 +39,17 @@ async fn a_second_operator_takes_a_namespace_and_gives_it_back_when_it_is_remove
         })
         .await?;
         // The label now names no operator.
-        release("third").await
+        release("third").await?;
+        // The Environment takes the label over, and removes it together with its field.
+        for name in [Some("other"), None] {
+            let settings = name.map_or_else(|| json!({}), |name| json!({"operator": name}));
+            environment.set(settings).await?;
+            let namespaces = Api::<Namespace>::all(namespace.cluster.client());
+            let labelled = namespaces.get(namespace.name()).await?;
+            let label = labelled.labels().get("orlop.dev/operator");
+            ensure!(label.map(String::as_str) == name, "the label is {label:?}");
+        }
+        Ok(())
     })
     .await
 }

@@ -9,6 +9,8 @@ mod namespace;
 mod usage;
 mod validate;
 
+use std::collections::BTreeMap;
+
 use jiff::Timestamp;
 use k8s_openapi::{api::core::v1::Namespace, apimachinery::pkg::apis::meta::v1::ObjectMeta};
 use orlop_crds::{
@@ -114,10 +116,14 @@ impl Reconcile for Environment {
 
 fn objects(environment: &ValidatedEnvironment, name: &str) -> [Object; 2] {
     let level = format!("{:?}", environment.pod_security).to_lowercase();
+    let mut own_labels = BTreeMap::from([(labels::POD_SECURITY.to_owned(), level)]);
+    if let Some(operator) = &environment.operator {
+        own_labels.insert(labels::SERVED_BY.to_owned(), operator.clone());
+    }
     let namespace = Namespace {
         metadata: ObjectMeta {
             name: Some(name.to_owned()),
-            labels: Some([(labels::POD_SECURITY.to_owned(), level)].into()),
+            labels: Some(own_labels),
             ..ObjectMeta::default()
         },
         ..Namespace::default()

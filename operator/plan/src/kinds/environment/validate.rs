@@ -21,6 +21,7 @@ pub struct ValidatedEnvironment {
     uid: String,
     pub(super) namespaces: BTreeSet<String>,
     pub(super) pod_security: PodSecurity,
+    pub(super) operator: Option<String>,
     pub(super) settings: EnvironmentNamespaceSpec,
 }
 
@@ -62,6 +63,7 @@ pub(super) fn environment(object: &Environment) -> Result<ValidatedEnvironment, 
         uid: object.metadata.uid.clone().unwrap_or_default(),
         namespaces: spec.namespaces.iter().cloned().collect(),
         pod_security: spec.pod_security.unwrap_or_default(),
+        operator: spec.operator.clone(),
         settings: spec.settings.clone(),
     })
 }
