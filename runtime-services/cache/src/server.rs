@@ -1,10 +1,11 @@
 //! The thread that serves all clients and links.
 //!
-//! Each round reads all sockets that have input, and then writes once to each link. So the requests
+//! Each round reads the sockets that have input, and then writes once to each link. So the requests
 //! of many clients share one system call and one packet. Nothing needs a lock.
 
 use std::{
     cmp::Reverse,
+    collections::VecDeque,
     io::{self, ErrorKind, Write as _},
     mem,
     net::SocketAddr,
@@ -33,6 +34,9 @@ const LISTENER: Token = Token(0);
 const TICK: Duration = Duration::from_millis(20);
 /// Largest number of events, and of new clients, in one round.
 const EVENTS_MAX: usize = 1024;
+/// No further client gets a turn in a round that has this many requests for the servers. Otherwise a server
+/// would wait while the proxy parses the pipelines of all clients, and then the proxy would wait for it.
+const ROUND_REQUESTS_MAX: usize = 64;
 /// A round takes milliseconds. After this time the process counts as hung.
 const ROUND_TIME_MAX: Duration = Duration::from_secs(30);
 /// Longest time for which missing primaries and the warming delay the readiness.
@@ -53,10 +57,8 @@ struct Proxy {
     is_acceptable: bool,
     has_accept_failed: bool,
     clients: IdMap<Client>,
-    /// Clients that get a turn in this round.
-    scheduled: Vec<Id>,
-    /// Empty list, kept for its memory.
-    spare: Vec<Id>,
+    /// Clients that wait for a turn.
+    scheduled: VecDeque<Id>,
     backend: Backend,
     warmer: Warmer,
     control: Control,
@@ -79,8 +81,7 @@ pub(crate) fn run(
         is_acceptable: false,
         has_accept_failed: false,
         clients: IdMap::default(),
-        scheduled: Vec::new(),
-        spare: Vec::new(),
+        scheduled: VecDeque::new(),
         warmer: Warmer::load(&settings),
         backend: Backend::new(settings, metrics, registry),
         control,
@@ -199,8 +200,11 @@ impl Proxy {
             }
         }
         self.backend.deliveries = deliveries;
-        let mut turns = mem::replace(&mut self.scheduled, mem::take(&mut self.spare));
-        for id in turns.drain(..) {
+        for _ in 0..self.scheduled.len() {
+            let has_room = self.backend.unflushed_requests < ROUND_REQUESTS_MAX;
+            let Some(id) = self.scheduled.pop_front_if(|_| has_room) else {
+                return;
+            };
             let Some(client) = self.clients.get_mut(&id) else {
                 continue;
             };
@@ -211,7 +215,6 @@ impl Proxy {
                 Turn::Closed => self.close(id),
             }
         }
-        self.spare = turns;
     }
 
     fn close(&mut self, id: Id) {
@@ -321,8 +324,8 @@ impl Proxy {
     }
 }
 
-fn schedule(scheduled: &mut Vec<Id>, id: Id, client: &mut Client) {
+fn schedule(scheduled: &mut VecDeque<Id>, id: Id, client: &mut Client) {
     if !mem::replace(&mut client.is_scheduled, true) {
-        scheduled.push(id);
+        scheduled.push_back(id);
     }
 }

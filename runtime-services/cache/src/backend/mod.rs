@@ -130,6 +130,8 @@ pub(crate) struct Backend {
     pub(crate) registry: Registry,
     /// Links with unread input.
     pub(crate) readable: Vec<Id>,
+    /// Number of requests since the last [flush](Self::flush).
+    pub(crate) unflushed_requests: usize,
     links: IdMap<Link>,
     /// Links of each client that has any.
     private: IdMap<Vec<Id>>,
@@ -165,6 +167,7 @@ impl Backend {
             ids: Ids::default(),
             registry,
             readable: Vec::new(),
+            unflushed_requests: 0,
             links: IdMap::default(),
             private: IdMap::default(),
             unflushed: Vec::new(),
@@ -251,6 +254,7 @@ impl Backend {
 
     /// Writes the requests of all clients, with one call for each link.
     pub(crate) fn flush(&mut self) {
+        self.unflushed_requests = 0;
         while let Some(id) = self.unflushed.pop() {
             let written = self.links.get_mut(&id).map(|link| link.socket.write());
             if let Some(Err(error)) = written {
@@ -282,6 +286,7 @@ impl Backend {
             self.unflushed.push(id);
         }
         link.push(parts, preceding, purpose, self.now);
+        self.unflushed_requests += 1;
         true
     }
 

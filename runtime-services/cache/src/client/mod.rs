@@ -175,7 +175,9 @@ impl Client {
         if drain == Drain::All || (drain == Drain::Idle && self.is_idle()) {
             self.finish();
         }
-        if self.phase != Phase::Serving || self.held.is_some() || self.queue.has_refusals() {
+        let is_waiting = self.held.is_some() || self.queue.has_refusals();
+        let may_write = self.socket.is_writable && !self.socket.output.is_empty();
+        if self.phase != Phase::Serving || is_waiting || may_write {
             return Turn::Again;
         }
         Turn::Waiting
@@ -193,9 +195,14 @@ impl Client {
             }
             backend.now = Instant::now();
         }
+        let was_answered = self.queue.is_empty() && !self.socket.has_output();
         self.is_starved = self.advance(backend);
         let was_backlogged = self.backlog_bytes() > BACKLOG_BYTES_MAX;
-        let has_written = self.socket.write()?;
+        // If a pipeline begins with hits of the near cache, they wait for the next turn, which has further
+        // replies. That saves a system call here and one in the client. The next tick ends the wait.
+        let may_wait =
+            was_answered && self.queue.in_flight > 0 && !self.is_alone && !was_backlogged;
+        let has_written = !may_wait && self.socket.write()?;
         if has_written {
             self.progressed = backend.now;
         }

@@ -46,6 +46,17 @@ fn many_readers_of_a_cold_key_cause_one_read() {
 }
 
 #[test]
+fn a_hit_is_answered_while_the_server_owes_the_next_reply_of_its_pipeline() {
+    let (node, _other, _proxy, mut client) = start();
+    fill(&mut client, &node, "near", "+cached");
+    client.send("GET near;GET near-other");
+    let miss = node.receive("PTTL near-other;GET near-other");
+    assert_eq!(client.replies(1), "+cached");
+    miss.reply(":-1;+late");
+    assert_eq!(client.replies(1), "+late");
+}
+
+#[test]
 fn a_reply_that_arrives_after_its_invalidation_is_not_cached() {
     let (node, _other, proxy, mut client) = start();
     client.send("GET near");
