@@ -16,6 +16,7 @@ use crate::{
 };
 
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(crate) struct Digest {
     /// The kind and the key of the object, by which the queues and the pollers know it.
     pub(crate) reader: Reader,
