@@ -88,7 +88,7 @@ fn of_namespace(namespace: &EnvironmentNamespace, style: Style) -> String {
     text(environment, generation, &status, &usage, style)
 }
 
-/// `generation`: that of the object, with which an outdated status is told from a current one.
+/// `generation` is that of the object. A status that has observed another one is shown as outdated.
 fn text(
     name: &str,
     generation: Option<i64>,

@@ -82,7 +82,7 @@ impl Collector for Gauges {
 
         status::encode(
             &mut encoder,
-            &own(self.informers.digests(None), &self.informers),
+            &of_this_operator(self.informers.digests(None), &self.informers),
         )
     }
 }
@@ -98,7 +98,7 @@ struct Counts {
 
 impl Counts {
     fn of<K: Primary>(informers: &Informers) -> Self {
-        let objects = own(informers.store::<K>().digests(None), informers);
+        let objects = of_this_operator(informers.store::<K>().digests(None), informers);
         let count = |is_counted: &dyn Fn(&Digest) -> bool| {
             number(objects.iter().filter(|object| is_counted(object)).count())
         };
@@ -119,9 +119,9 @@ impl Counts {
     }
 }
 
-/// The main operator also keeps the EnvironmentNamespaces of the others. If both reported them, a sum over all
-/// operators would count them twice.
-fn own(mut objects: Vec<Arc<Digest>>, informers: &Informers) -> Vec<Arc<Digest>> {
+/// Leaves out the objects of other operators. The main operator also keeps their EnvironmentNamespaces, and a
+/// sum over all operators would count these twice.
+fn of_this_operator(mut objects: Vec<Arc<Digest>>, informers: &Informers) -> Vec<Arc<Digest>> {
     objects.retain(|object| informers.division.turn(&object.reader.1.namespace) != Turn::Other);
     objects
 }

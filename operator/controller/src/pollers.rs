@@ -25,7 +25,7 @@ use crate::{informers::Queues, key::Reader};
 /// The shortest deadline of any call within a poll. A poll that ends earlier has missed none.
 const SLOW_POLL: Duration = Duration::from_secs(1);
 /// Up to this number of pollers of one type, each keeps its interval. Beyond it, the [calm](Poll::is_calm) ones
-/// pause longer, so that together they make no more polls than these would.
+/// pause longer in proportion to their number, up to [`CALM_INTERVALS_MAX`].
 const POLLERS_AT_FULL_RATE: u32 = 100;
 /// The longest pause of a calm poller, in intervals. Plans distrust an answer that is ten seconds old.
 const CALM_INTERVALS_MAX: u32 = 5;
@@ -256,7 +256,8 @@ fn differs<T: PartialEq>(before: &Snapshot<T>, after: &Snapshot<T>) -> bool {
     before.failure != after.failure || old.map(|it| &it.value) != new.map(|it| &it.value)
 }
 
-/// For example three intervals with 300 pollers of the same type.
+/// The pause of a calm poller, which grows with the number of `pollers` of its type. With 300 of them, it is
+/// three intervals.
 fn calm_pause(interval: Duration, pollers: usize) -> Duration {
     let most = POLLERS_AT_FULL_RATE * CALM_INTERVALS_MAX;
     let pollers = u32::try_from(pollers).unwrap_or(most);

@@ -160,7 +160,7 @@ async fn poll_now_starts_a_poll_immediately() {
     assert_eq!(start.elapsed(), Duration::ZERO);
 }
 
-/// A source whose first polls hang. Its reading never changes, and is whether it is calm.
+/// A source whose first `hanging_polls` get no answer. All later ones answer with `is_calm`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Steady {
     counter: Counter,
