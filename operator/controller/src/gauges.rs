@@ -59,17 +59,18 @@ impl Collector for Gauges {
             |it| it.longest.as_secs_f64(),
         )?;
 
+        let objects = of_this_operator(&self.informers);
         macro_rules! counts {
             ($($kind:ident),*) => {
-                [$(Counts::of::<orlop_crds::$kind>(&self.informers)),*]
+                [$(Counts::of::<orlop_crds::$kind>(&objects)),*]
             };
         }
         let counts = orlop_crds::for_each_kind!(counts);
         let kind = |counts: &Counts| KindLabel {
             kind: counts.kind.to_owned(),
         };
-        let objects = counts.iter().map(|it| (kind(it), it.objects));
-        family(&mut encoder, "orlop_objects", "Existing objects", objects)?;
+        let existing = counts.iter().map(|it| (kind(it), it.objects));
+        family(&mut encoder, "orlop_objects", "Existing objects", existing)?;
         let ready = counts.iter().map(|it| (kind(it), it.ready));
         family(&mut encoder, "orlop_object_ready", "Ready objects", ready)?;
         let phases = counts.iter().flat_map(|it| it.phases.iter().copied());
@@ -80,10 +81,7 @@ impl Collector for Gauges {
             phases,
         )?;
 
-        status::encode(
-            &mut encoder,
-            &of_this_operator(self.informers.digests(None), &self.informers),
-        )
+        status::encode(&mut encoder, &objects)
     }
 }
 
@@ -97,10 +95,10 @@ struct Counts {
 }
 
 impl Counts {
-    fn of<K: Primary>(informers: &Informers) -> Self {
-        let objects = of_this_operator(informers.store::<K>().digests(None), informers);
+    fn of<K: Primary>(all: &[Arc<Digest>]) -> Self {
         let count = |is_counted: &dyn Fn(&Digest) -> bool| {
-            number(objects.iter().filter(|object| is_counted(object)).count())
+            let objects = all.iter().filter(|object| object.reader.0 == K::KIND);
+            number(objects.filter(|object| is_counted(object)).count())
         };
         let kind = K::KIND.as_str();
         let in_phase = |phase: ReleasePhase| {
@@ -112,7 +110,7 @@ impl Counts {
         let phases = ReleasePhase::ALL.into_iter().filter(|_| has_releases);
         Self {
             kind,
-            objects: number(objects.len()),
+            objects: count(&|_| true),
             ready: count(&|object| object.is_ready),
             phases: phases.map(in_phase).collect(),
         }
@@ -121,7 +119,8 @@ impl Counts {
 
 /// Leaves out the objects of other operators. The main operator also keeps their EnvironmentNamespaces, and a
 /// sum over all operators would count these twice.
-fn of_this_operator(mut objects: Vec<Arc<Digest>>, informers: &Informers) -> Vec<Arc<Digest>> {
+fn of_this_operator(informers: &Informers) -> Vec<Arc<Digest>> {
+    let mut objects = informers.digests(None);
     objects.retain(|object| informers.division.turn(&object.reader.1.namespace) != Turn::Other);
     objects
 }
@@ -141,4 +140,28 @@ pub(crate) fn family<L: EncodeLabelSet, V: EncodeGaugeValue + Debug>(
 
 fn number(count: usize) -> f64 {
     f64::from(u32::try_from(count).unwrap_or(u32::MAX))
+}
+
+#[cfg(test)]
+mod tests {
+    use orlop_crds::AppPlatform;
+    use serde_json::json;
+
+    use super::*;
+    use crate::informers::division::tests::{label, main};
+
+    #[test]
+    fn the_objects_of_another_operator_are_not_counted() {
+        let informers = Informers::new(main());
+        for (namespace, operator) in [("own", None), ("other", Some("second"))] {
+            label(&informers.division, namespace, operator);
+            let metadata = json!({"namespace": namespace, "name": "shop"});
+            let platform = serde_json::from_value(json!({"metadata": metadata, "spec": {}}));
+            informers.store::<AppPlatform>().apply(platform.unwrap());
+        }
+        assert_eq!(informers.digests(None).len(), 2);
+        let objects = of_this_operator(&informers);
+        let namespaces = objects.iter().map(|object| &*object.reader.1.namespace);
+        assert_eq!(namespaces.collect::<Vec<_>>(), ["own"]);
+    }
 }

@@ -7,7 +7,6 @@
 
 use std::{
     collections::{BTreeSet, HashMap, hash_map::Entry},
-    mem,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -17,18 +16,38 @@ use orlop_plan::{Answer, ReadFailure, Snapshot, Source};
 use tokio::{
     sync::Notify,
     task::AbortHandle,
-    time::{Instant, sleep, timeout},
+    time::{sleep, timeout},
 };
 
 use crate::{informers::Queues, key::Reader};
 
-/// The shortest deadline of any call within a poll. A poll that ends earlier has missed none.
-const SLOW_POLL: Duration = Duration::from_secs(1);
 /// Up to this number of pollers of one type, each keeps its interval. Beyond it, the [calm](Poll::is_calm) ones
 /// pause longer in proportion to their number, up to [`CALM_INTERVALS_MAX`].
 const POLLERS_AT_FULL_RATE: u32 = 100;
 /// The longest pause of a calm poller, in intervals. Plans distrust an answer that is ten seconds old.
 const CALM_INTERVALS_MAX: u32 = 5;
+
+/// When a poll that has [lost an answer](Poll::has_gone_silent) is repeated before a plan sees it. An operator
+/// that gets no processor time for a second misses its deadlines, and would report a healthy server as silent.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Repeat {
+    Never,
+    /// Only in the first poll for a reader. After its restart, the operator has the least processor time and no
+    /// earlier answer. Later polls report a lost server without a delay.
+    OnceAtStart,
+    /// In every poll, for a source whose deadlines are short.
+    Twice,
+}
+
+impl Repeat {
+    fn times(self, is_start: bool) -> u8 {
+        match self {
+            Self::Never => 0,
+            Self::OnceAtStart => is_start.into(),
+            Self::Twice => 2,
+        }
+    }
+}
 
 /// How a source is polled.
 pub(crate) trait Poll: Source {
@@ -40,10 +59,13 @@ pub(crate) trait Poll: Source {
     const TIMEOUT: Duration;
     /// Whether a reader that changes to another source keeps the snapshot of the old one.
     const KEEPS_SNAPSHOT: bool = false;
-    /// Whether the first poll for a reader is repeated once if it was slow. After its restart, the operator
-    /// can be too busy to meet a deadline, and has no earlier answer. It would report a healthy server as
-    /// silent.
-    const REPEATS_SLOW_START: bool = false;
+    const REPEAT: Repeat = Repeat::Never;
+
+    /// Whether a node is silent in the `new` reading that was not in the `last`. Without a last reading, every
+    /// silent node counts. A source that fails as a whole needs no such method.
+    fn has_gone_silent(&self, _last: Option<&Self::Reading>, _new: &Self::Reading) -> bool {
+        false
+    }
 
     /// Whether the source is healthy by this reading, and survives a fault without the operator. Then only the
     /// status waits for the next poll.
@@ -152,8 +174,7 @@ impl<S: Poll> PollersOf<S> {
         is_new_reader: bool,
     ) -> Poller<S::Reading> {
         let (shared, poll_now) = (Arc::clone(&self.0), Arc::new(Notify::new()));
-        let may_repeat = is_new_reader && S::REPEATS_SLOW_START;
-        let task = tokio::spawn(run(shared, source, Arc::clone(&poll_now), may_repeat));
+        let task = tokio::spawn(run(shared, source, Arc::clone(&poll_now), is_new_reader));
         Poller {
             readers: BTreeSet::new(),
             snapshot,
@@ -183,9 +204,14 @@ impl<S: Poll> Shared<S> {
     }
 
     fn last(&self, source: &S) -> Option<S::Reading> {
-        let state = self.state();
-        let snapshot = state.pollers.get(source)?.snapshot.as_ref()?;
-        Some(snapshot.answer.as_ref()?.value.clone())
+        self.state().last(source).cloned()
+    }
+
+    fn has_gone_silent(&self, source: &S, result: &Result<S::Reading, ReadFailure>) -> bool {
+        match result {
+            Ok(reading) => source.has_gone_silent(self.state().last(source), reading),
+            Err(failure) => matches!(failure, ReadFailure::Unreachable(_)),
+        }
     }
 
     /// Stores the result of a poll, and returns the pause before the next one. A change wakes the readers.
@@ -237,6 +263,12 @@ impl<S: Poll> State<S> {
         self.pollers.get(self.sources.get(reader)?)
     }
 
+    /// The reading of the last successful poll.
+    fn last(&self, source: &S) -> Option<&S::Reading> {
+        let snapshot = self.pollers.get(source)?.snapshot.as_ref()?;
+        Some(&snapshot.answer.as_ref()?.value)
+    }
+
     fn remove(&mut self, reader: &Reader) {
         let Some(source) = self.sources.remove(reader) else {
             return;
@@ -264,25 +296,28 @@ fn calm_pause(interval: Duration, pollers: usize) -> Duration {
     interval * pollers.clamp(POLLERS_AT_FULL_RATE, most) / POLLERS_AT_FULL_RATE
 }
 
-/// Polls until the task is aborted. For `may_repeat`, see [`Poll::REPEATS_SLOW_START`].
+/// Polls until the task is aborted. `is_new_reader`: whether this is the first source of its reader.
 async fn run<S: Poll>(
     pollers: Arc<Shared<S>>,
     source: S,
     poll_now: Arc<Notify>,
-    mut may_repeat: bool,
+    is_new_reader: bool,
 ) {
     let mut kept = S::Kept::default();
+    let mut repeats = S::REPEAT.times(is_new_reader);
     loop {
-        let (started, slow_at) = (Timestamp::now(), Instant::now() + SLOW_POLL);
+        let started = Timestamp::now();
         // Without the box, the task would reserve room for a poll between the polls too.
         let poll = Box::pin(source.read(&mut kept, pollers.last(&source)));
         let result = timeout(S::TIMEOUT, poll).await.unwrap_or_else(|_| {
             let message = format!("no answer within {} s", S::TIMEOUT.as_secs());
             Err(ReadFailure::Unreachable(message))
         });
-        if mem::take(&mut may_repeat) && Instant::now() >= slow_at {
+        if repeats > 0 && pollers.has_gone_silent(&source, &result) {
+            repeats -= 1;
             continue;
         }
+        repeats = S::REPEAT.times(false);
         let pause = pollers.store(&source, started, result);
         tokio::select! {
             () = sleep(pause) => (),

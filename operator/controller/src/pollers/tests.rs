@@ -5,6 +5,7 @@ use std::{
 
 use orlop_crds::AppService;
 use orlop_plan::Kind;
+use tokio::time::Instant;
 
 use super::*;
 use crate::{key::ObjectKey, metrics::Metrics};
@@ -189,7 +190,7 @@ impl Poll for Steady {
 
     const INTERVAL: Duration = Duration::from_secs(1);
     const TIMEOUT: Duration = Duration::from_secs(3);
-    const REPEATS_SLOW_START: bool = true;
+    const REPEAT: Repeat = Repeat::OnceAtStart;
 
     fn is_calm(reading: &bool) -> bool {
         *reading
@@ -215,6 +216,46 @@ async fn only_the_first_source_of_a_reader_may_miss_one_deadline() {
     assert!(first_poll_fails("silent", Steady::new(1, u32::MAX, false)).await);
     // New pods make a new source, and a failover must not wait for a second poll.
     assert!(first_poll_fails("late", Steady::new(2, 1, false)).await);
+}
+
+/// A source whose node answers in its polls as the script says, and is silent afterwards.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Scripted(Counter, &'static [bool]);
+
+impl Source for Scripted {
+    type Reading = bool;
+}
+
+impl Poll for Scripted {
+    type Kept = ();
+
+    const INTERVAL: Duration = Duration::from_secs(1);
+    const TIMEOUT: Duration = Duration::from_secs(3);
+    const REPEAT: Repeat = Repeat::Twice;
+
+    fn has_gone_silent(&self, last: Option<&bool>, new: &bool) -> bool {
+        !new && last != Some(&false)
+    }
+
+    async fn read(&self, (): &mut (), _last: Option<bool>) -> Result<bool, ReadFailure> {
+        let polls = self.0.polls.fetch_add(1, Ordering::Relaxed);
+        Ok(self.1.get(usize::try_from(polls).unwrap()) == Some(&true))
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_is_reported_as_silent_after_three_polls_in_a_row() {
+    let (setup, counter) = (Setup::new(), Counter::new("scripted"));
+    let script = &[false, true, false, false, true];
+    let source = Scripted(counter.clone(), script);
+    setup.pollers.snapshot(&reader("cache"), Some(source));
+    for (polls, answers) in [(2, true), (8, false)] {
+        setup.woken().await;
+        let answer = setup.pollers.last(&reader("cache")).unwrap().answer;
+        assert_eq!((counter.polls(), answer.unwrap().value), (polls, answers));
+    }
+    sleep(Duration::from_millis(1_500)).await;
+    assert_eq!(counter.polls(), 9);
 }
 
 #[tokio::test(start_paused = true)]

@@ -18,7 +18,7 @@ use tokio::time::timeout;
 use super::Perform;
 use crate::{
     http_client::{Connection, Connections},
-    pollers::Poll,
+    pollers::{Poll, Repeat},
 };
 
 /// An agent answers from memory.
@@ -29,7 +29,13 @@ impl Poll for AgentsSource {
 
     const INTERVAL: Duration = Duration::from_secs(2);
     const TIMEOUT: Duration = Duration::from_secs(5);
-    const REPEATS_SLOW_START: bool = true;
+    const REPEAT: Repeat = Repeat::OnceAtStart;
+
+    fn has_gone_silent(&self, _last: Option<&AgentsReading>, new: &AgentsReading) -> bool {
+        new.nodes.len() < self.nodes.len()
+            || new.volumes.len() < self.volumes.len()
+            || (self.store.is_some() && new.store.is_none())
+    }
 
     async fn read(
         &self,

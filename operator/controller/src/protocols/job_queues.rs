@@ -17,7 +17,7 @@ use tokio::{
 
 use crate::{
     http_client::{connect, secure, unreachable},
-    pollers::Poll,
+    pollers::{Poll, Repeat},
 };
 
 /// A session keeps the settings that its database and its role had at its start. After an import or a migration has
@@ -35,7 +35,7 @@ impl Poll for JobQueuesSource {
     const TIMEOUT: Duration = Duration::from_secs(5);
     /// The host changes with each failover of a cache.
     const KEEPS_SNAPSHOT: bool = true;
-    const REPEATS_SLOW_START: bool = true;
+    const REPEAT: Repeat = Repeat::OnceAtStart;
 
     async fn read(
         &self,

@@ -16,7 +16,10 @@ use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use super::{Perform, Refusal};
-use crate::{http_client::Connection, pollers::Poll};
+use crate::{
+    http_client::Connection,
+    pollers::{Poll, Repeat},
+};
 
 /// The Service may still lead to an agent in a lost zone. The next attempt probably reaches the other one.
 const CONNECT_DEADLINE: Duration = Duration::from_secs(1);
@@ -30,7 +33,7 @@ impl Poll for KafkaSource {
     const INTERVAL: Duration = Duration::from_secs(1);
     /// The agent asks Kafka several questions, and waits two seconds for one that a lost node got.
     const TIMEOUT: Duration = Duration::from_secs(6);
-    const REPEATS_SLOW_START: bool = true;
+    const REPEAT: Repeat = Repeat::OnceAtStart;
 
     async fn read(
         &self,

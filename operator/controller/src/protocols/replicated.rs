@@ -20,25 +20,26 @@ use super::{
         nodes::{self, Asked, Connections, NODE_DEADLINE, Nodes},
     },
 };
-use crate::pollers::Poll;
+use crate::pollers::{Poll, Repeat};
 
 impl Poll for ReplicatedSource {
     type Kept = Connections;
 
     const INTERVAL: Duration = ValkeySource::INTERVAL;
     const TIMEOUT: Duration = ValkeySource::TIMEOUT;
+    const REPEAT: Repeat = ValkeySource::REPEAT;
+
+    fn has_gone_silent(&self, last: Option<&Reading>, new: &Reading) -> bool {
+        nodes::has_gone_silent(last.map(|last| &last.nodes), &new.nodes)
+            || nodes::has_gone_silent(last.map(|last| &last.sentinels), &new.sentinels)
+    }
 
     async fn read(
         &self,
         kept: &mut Self::Kept,
-        last: Option<Reading>,
+        _last: Option<Reading>,
     ) -> Result<Reading, ReadFailure> {
-        let last = last.as_ref();
-        let has_gone_silent = |new: &Reading| {
-            nodes::has_gone_silent(last.map(|last| &last.nodes), &new.nodes)
-                || nodes::has_gone_silent(last.map(|last| &last.sentinels), &new.sentinels)
-        };
-        Ok(nodes::confirmed(has_gone_silent, || read(self, kept)).await)
+        Ok(read(self, kept).await)
     }
 }
 

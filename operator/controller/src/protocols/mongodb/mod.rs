@@ -22,7 +22,7 @@ use self::{
     state::{Configured, PRIMARY, Status},
 };
 use super::Perform;
-use crate::pollers::Poll;
+use crate::pollers::{Poll, Repeat};
 
 /// For all questions to one node. It answers them from memory.
 const NODE_DEADLINE: Duration = Duration::from_secs(4);
@@ -36,7 +36,14 @@ impl Poll for MongoDbSource {
 
     const INTERVAL: Duration = Duration::from_secs(2);
     const TIMEOUT: Duration = Duration::from_secs(6);
-    const REPEATS_SLOW_START: bool = true;
+    const REPEAT: Repeat = Repeat::OnceAtStart;
+
+    fn has_gone_silent(&self, _last: Option<&Reading>, new: &Reading) -> bool {
+        let mut members = new.sets.values().flat_map(|set| set.values());
+        let has_routers = self.nodes.iter().any(|node| node.part == Part::Routers);
+        members.any(|member| matches!(member, Node::Silent(_)))
+            || (has_routers && new.cluster.is_none())
+    }
 
     async fn read(&self, (): &mut (), _last: Option<Reading>) -> Result<Reading, ReadFailure> {
         let running = self.nodes.iter().filter_map(|node| Some((node, node.ip?)));

@@ -30,7 +30,7 @@ use self::definitions::Definitions;
 use super::{Perform, Refusal};
 use crate::{
     http_client::{Answer, Connection, Connections},
-    pollers::Poll,
+    pollers::{Poll, Repeat},
 };
 
 /// Deadline of one poll or one command. It is longer than a loaded broker needs, and shorter than
@@ -49,7 +49,12 @@ impl Poll for RabbitMqSource {
     const INTERVAL: Duration = Duration::from_secs(1);
     /// A cluster is read in two steps, and each may wait for a lost node.
     const TIMEOUT: Duration = Duration::from_secs(6);
-    const REPEATS_SLOW_START: bool = true;
+    const REPEAT: Repeat = Repeat::OnceAtStart;
+
+    fn has_gone_silent(&self, _last: Option<&BrokerReading>, new: &BrokerReading) -> bool {
+        let cluster = new.cluster.as_ref();
+        cluster.map_or(0, |cluster| cluster.in_sync.len()) < self.nodes.len()
+    }
 
     /// An external broker may serve others too, and refreshes its statistics only every five seconds.
     fn interval(&self) -> Duration {

@@ -27,7 +27,7 @@ use self::{
     nodes::{Asked, Connections, NODE_DEADLINE},
 };
 use super::Perform;
-use crate::pollers::Poll;
+use crate::pollers::{Poll, Repeat};
 
 /// Error of a command.
 #[derive(Debug, Error)]
@@ -55,8 +55,12 @@ impl Poll for ValkeySource {
 
     /// A Valkey cluster needs longer to detect a lost node.
     const INTERVAL: Duration = Duration::from_secs(1);
-    /// Enough for [`nodes::READS_MAX`] reads that all reach [`NODE_DEADLINE`].
     const TIMEOUT: Duration = Duration::from_secs(5);
+    const REPEAT: Repeat = Repeat::Twice;
+
+    fn has_gone_silent(&self, last: Option<&CacheReading>, new: &CacheReading) -> bool {
+        nodes::has_gone_silent(last.map(|last| &last.nodes), &new.nodes)
+    }
 
     /// The cluster replaces a lost primary itself, and the proxies follow it.
     fn is_calm(reading: &CacheReading) -> bool {
@@ -67,20 +71,10 @@ impl Poll for ValkeySource {
     async fn read(
         &self,
         kept: &mut Self::Kept,
-        last: Option<Self::Reading>,
+        _last: Option<Self::Reading>,
     ) -> Result<Self::Reading, ReadFailure> {
-        Ok(confirmed(last.as_ref(), || read(self, kept)).await)
+        Ok(read(self, kept).await)
     }
-}
-
-/// See [`nodes::confirmed`].
-async fn confirmed<F: Future<Output = CacheReading>>(
-    last: Option<&CacheReading>,
-    read: impl FnMut() -> F,
-) -> CacheReading {
-    let last = last.map(|last| &last.nodes);
-    let has_gone_silent = |new: &CacheReading| nodes::has_gone_silent(last, &new.nodes);
-    nodes::confirmed(has_gone_silent, read).await
 }
 
 impl Perform for ValkeyTask {

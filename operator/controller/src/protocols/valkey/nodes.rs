@@ -17,9 +17,6 @@ use crate::kept_connections::KeptConnections;
 /// timeout of the pollers. All nodes are read concurrently.
 pub(crate) const NODE_DEADLINE: Duration = Duration::from_millis(1_500);
 
-/// Reads in one poll before a node that answered counts as unreachable.
-pub(super) const READS_MAX: usize = 3;
-
 pub(crate) type Nodes<View> = BTreeMap<String, Node<View>>;
 /// By address and port.
 pub(crate) type Connections = KeptConnections<(IpAddr, u16), Connection>;
@@ -67,24 +64,7 @@ pub(crate) fn state<View>(parsed: Result<View, ParseError>) -> State<View> {
     }
 }
 
-/// Reads again if a node has stopped answering. An operator that gets no processor time for a second
-/// misses the deadline of all nodes, and would report a healthy cache as lost.
-pub(crate) async fn confirmed<T, F: Future<Output = T>>(
-    has_gone_silent: impl Fn(&T) -> bool,
-    mut read: impl FnMut() -> F,
-) -> T {
-    let mut reading = read().await;
-    for _ in 1..READS_MAX {
-        if !has_gone_silent(&reading) {
-            break;
-        }
-        reading = read().await;
-    }
-    reading
-}
-
-/// Without a `last` reading, every silent node counts. That is the case after a restart of the operator, when
-/// it has the least processor time, and after a change of the pods.
+/// See [`Poll::has_gone_silent`](crate::pollers::Poll::has_gone_silent).
 pub(crate) fn has_gone_silent<View>(last: Option<&Nodes<View>>, new: &Nodes<View>) -> bool {
     let is_silent = |node: &Node<View>| matches!(node.state, State::Unreachable(_));
     let was_silent = |name: &String| last.and_then(|last| last.get(name)).is_some_and(is_silent);

@@ -232,11 +232,11 @@ async fn slots_move_with_their_keys_and_functions_and_with_the_rendered_users() 
     }
 }
 
-#[tokio::test]
-async fn a_node_counts_as_unreachable_only_after_three_reads() {
+#[test]
+fn only_a_node_that_was_not_known_to_be_down_has_gone_silent() {
     let reading = |answers: bool| {
         let state = if answers {
-            State::Loading
+            State::<NodeView>::Loading
         } else {
             State::Unreachable("late".to_owned())
         };
@@ -245,22 +245,17 @@ async fn a_node_counts_as_unreachable_only_after_three_reads() {
             zone: None,
             state,
         };
-        CacheReading {
-            nodes: [("cache-0-0-0".to_owned(), node)].into(),
-        }
+        nodes::Nodes::from([("cache-0-0-0".to_owned(), node)])
     };
-    for (answered, reads) in [
-        (Some(true), &[true][..]),
-        (Some(true), &[false, false, true]),
-        (Some(true), &[false, false, false]),
+    for (answered, answers, expected) in [
+        (Some(true), true, false),
+        (Some(true), false, true),
         // The first poll after a restart of the operator.
-        (None, &[false, true]),
+        (None, false, true),
         // A node that is known to be down does not delay the polls.
-        (Some(false), &[false]),
+        (Some(false), false, false),
     ] {
-        let mut left = reads.iter();
-        let next = || std::future::ready(reading(*left.next().unwrap()));
-        let result = confirmed(answered.map(reading).as_ref(), next).await;
-        assert_eq!((result, left.len()), (reading(reads[reads.len() - 1]), 0));
+        let (last, new) = (answered.map(reading), reading(answers));
+        assert_eq!(nodes::has_gone_silent(last.as_ref(), &new), expected);
     }
 }
