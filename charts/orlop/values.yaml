@@ -84,7 +84,7 @@ resources:
     cpu: 50m
     memory: 64Mi
   limits:
-    memory: 512Mi
+    memory: 768Mi
 
 networkPolicy:
   # -- Only allow the connections that the operator needs.

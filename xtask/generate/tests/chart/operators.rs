@@ -33,8 +33,8 @@ fn each_operator_has_its_namespaces_its_lease_and_its_resources() {
             format!("{} {}", own.join(" "), resources["limits"]["memory"])
         });
     let expected = [
-        r#"--lease-name=orlop-operator --additional-operator=second --additional-operator=3 "512Mi""#,
-        r#"--lease-name=orlop-operator-second --operator-name=second "512Mi""#,
+        r#"--lease-name=orlop-operator --additional-operator=second --additional-operator=3 "768Mi""#,
+        r#"--lease-name=orlop-operator-second --operator-name=second "768Mi""#,
         r#"--lease-name=orlop-operator-3 --operator-name=3 "2Gi""#,
     ];
     assert_eq!(found.collect::<Vec<_>>(), expected);
