@@ -89,14 +89,14 @@ pub(crate) async fn within<T>(
     }
 }
 
-/// Creates a client with connections of its own. Its answers can start a pause of `overload`.
+/// Creates a client with connections of its own. Its answers can start a pause of `overload`, if it has one.
 ///
 /// # Errors
 /// An invalid configuration.
 pub(crate) fn connect(
     mut config: Config,
     metrics: &Metrics,
-    overload: Overload,
+    overload: Option<Overload>,
 ) -> kube::Result<Client> {
     config.connect_timeout = Some(CONNECT_DEADLINE);
     config.read_timeout = Some(READ_DEADLINE);
@@ -117,7 +117,7 @@ pub(crate) fn connect(
 #[derive(Clone, Debug)]
 struct Count {
     requests: Family<RequestLabels, Counter>,
-    overload: Overload,
+    overload: Option<Overload>,
 }
 
 #[derive(Clone, Debug)]
@@ -158,7 +158,9 @@ where
             let answer = answer.await;
             let code = match &answer {
                 Ok(response) => {
-                    overload.notice(response);
+                    if let Some(overload) = overload {
+                        overload.notice(response);
+                    }
                     response.status().as_str().to_owned()
                 }
                 Err(_) => "<error>".to_owned(),

@@ -72,7 +72,7 @@ impl Operator {
             }
         };
         let overload = Overload::default();
-        let client = connect(overload.clone())?;
+        let client = connect(Some(overload.clone()))?;
         let settings = Settings {
             cluster_domain,
             images: images.into(),
@@ -103,7 +103,7 @@ impl Operator {
         let server = Server::bind(http_address, health.clone(), registry).await?;
         // A watch gets a 429 while the API server fills its cache of that kind, which is no overload.
         let watching = Context {
-            client: connect(Overload::default())?,
+            client: connect(None)?,
             ..context.clone()
         };
         let election = (!no_leader_election).then(|| -> StartElection {
@@ -113,7 +113,7 @@ impl Operator {
                 .leader
                 .get_or_create_owned(&NameLabel { name });
             Box::new(move || {
-                let client = connect(Overload::default())?;
+                let client = connect(None)?;
                 Ok(Election::new(
                     client, &namespace, lease_name, identity, leader,
                 ))

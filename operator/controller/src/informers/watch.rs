@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use futures::{StreamExt as _, stream::BoxStream};
+use http::StatusCode;
 use k8s_openapi::{
     api::{
         autoscaling::v2::{
@@ -18,7 +19,11 @@ use kube::{
     api::DynamicObject,
     runtime::{
         WatchStreamExt as _,
-        watcher::{self, Event, watcher},
+        watcher::{
+            self,
+            Error::{InitialListFailed, WatchStartFailed},
+            Event, watcher,
+        },
     },
 };
 use orlop_plan::{Kind, labels};
@@ -42,9 +47,6 @@ const PAGE: u32 = 100;
 /// Time after which a watch is renewed from its last version. A connection that ended without
 /// notice is replaced then, so no change is missed for longer.
 pub(crate) const LIFETIME: Duration = Duration::from_mins(1);
-
-/// Status code for a version that the API server no longer has.
-const GONE: u16 = 410;
 
 /// Which objects of a kind are watched.
 #[derive(Clone, Copy, Debug)]
@@ -229,7 +231,7 @@ impl<T: Watched> Watch<T> {
 
     /// The stream starts again by itself after a delay.
     fn failed(&self, error: &watcher::Error) {
-        if matches!(error, watcher::Error::WatchError(status) if status.code == GONE) {
+        if matches!(error, watcher::Error::WatchError(status) if status.code == StatusCode::GONE) {
             tracing::debug!(kind = %T::kind(&()), "the watch is too old and lists again");
             return;
         }
@@ -237,6 +239,15 @@ impl<T: Watched> Watch<T> {
             .watch_errors
             .get_or_create(&Self::label())
             .inc();
+        // That is usual right after an installation, until the API server has filled its cache of the kind.
+        if let InitialListFailed(kube::Error::Api(status))
+        | WatchStartFailed(kube::Error::Api(status)) = error
+            && status.code == StatusCode::TOO_MANY_REQUESTS
+        {
+            let cause = &status.message;
+            tracing::info!(kind = %T::kind(&()), cause, "the API server has asked a watch to come back later");
+            return;
+        }
         tracing::warn!(
             kind = %T::kind(&()),
             namespace = self.namespace,
