@@ -5,7 +5,6 @@ use std::{
 
 use orlop_crds::AppService;
 use orlop_plan::Kind;
-use tokio::time::Instant;
 
 use super::*;
 use crate::{key::ObjectKey, metrics::Metrics};
