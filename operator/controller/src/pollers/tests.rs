@@ -236,9 +236,14 @@ impl Poll for Scripted {
         !new && last != Some(&false)
     }
 
-    async fn read(&self, (): &mut (), _last: Option<bool>) -> Result<bool, ReadFailure> {
+    fn read(
+        &self,
+        (): &mut (),
+        _last: Option<bool>,
+    ) -> impl Future<Output = Result<bool, ReadFailure>> {
         let polls = self.0.polls.fetch_add(1, Ordering::Relaxed);
-        Ok(self.1.get(usize::try_from(polls).unwrap()) == Some(&true))
+        let answers = self.1.get(usize::try_from(polls).unwrap()) == Some(&true);
+        std::future::ready(Ok(answers))
     }
 }
 
