@@ -96,9 +96,10 @@ struct Counts {
 
 impl Counts {
     fn of<K: Primary>(all: &[Arc<Digest>]) -> Self {
+        let of_kind = all.iter().filter(|object| object.reader.0 == K::KIND);
+        let objects: Vec<_> = of_kind.collect();
         let count = |is_counted: &dyn Fn(&Digest) -> bool| {
-            let objects = all.iter().filter(|object| object.reader.0 == K::KIND);
-            number(objects.filter(|object| is_counted(object)).count())
+            number(objects.iter().filter(|object| is_counted(object)).count())
         };
         let kind = K::KIND.as_str();
         let in_phase = |phase: ReleasePhase| {
@@ -110,7 +111,7 @@ impl Counts {
         let phases = ReleasePhase::ALL.into_iter().filter(|_| has_releases);
         Self {
             kind,
-            objects: count(&|_| true),
+            objects: number(objects.len()),
             ready: count(&|object| object.is_ready),
             phases: phases.map(in_phase).collect(),
         }
