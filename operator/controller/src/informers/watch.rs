@@ -239,7 +239,7 @@ impl<T: Watched> Watch<T> {
             .watch_errors
             .get_or_create(&Self::label())
             .inc();
-        // That is usual right after an installation, until the API server has filled its cache of the kind.
+        // A 429 is usual right after an installation, until the API server has filled its cache of the kind.
         if let InitialListFailed(kube::Error::Api(status))
         | WatchStartFailed(kube::Error::Api(status)) = error
             && status.code == StatusCode::TOO_MANY_REQUESTS
