@@ -49,6 +49,11 @@ impl Repeat {
     }
 }
 
+/// Returns a copy of the reading of the last successful poll. It is a function because most sources need no copy.
+pub(crate) trait Last<Reading>: FnOnce() -> Option<Reading> + Send {}
+
+impl<Reading, F: FnOnce() -> Option<Reading> + Send> Last<Reading> for F {}
+
 /// How a source is polled.
 pub(crate) trait Poll: Source {
     /// What one poll leaves to the next one beside its reading, such as a connection.
@@ -78,11 +83,11 @@ pub(crate) trait Poll: Source {
         Self::INTERVAL
     }
 
-    /// `last`: reading of the last successful poll.
+    /// Polls the source once.
     fn read(
         &self,
         kept: &mut Self::Kept,
-        last: Option<Self::Reading>,
+        last: impl Last<Self::Reading>,
     ) -> impl Future<Output = Result<Self::Reading, ReadFailure>> + Send;
 }
 
@@ -308,7 +313,7 @@ async fn run<S: Poll>(
     loop {
         let started = Timestamp::now();
         // Without the box, the task would reserve room for a poll between the polls too.
-        let poll = Box::pin(source.read(&mut kept, pollers.last(&source)));
+        let poll = Box::pin(source.read(&mut kept, || pollers.last(&source)));
         let result = timeout(S::TIMEOUT, poll).await.unwrap_or_else(|_| {
             let message = format!("no answer within {} s", S::TIMEOUT.as_secs());
             Err(ReadFailure::Unreachable(message))

@@ -53,7 +53,7 @@ impl Poll for Counter {
     const INTERVAL: Duration = Duration::from_secs(1);
     const TIMEOUT: Duration = Duration::from_secs(3);
 
-    async fn read(&self, (): &mut (), _last: Option<u32>) -> Result<u32, ReadFailure> {
+    async fn read(&self, (): &mut (), _last: impl Last<u32>) -> Result<u32, ReadFailure> {
         let polls = self.polls.fetch_add(1, Ordering::Relaxed);
         if polls == 5 {
             std::future::pending::<()>().await;
@@ -195,7 +195,7 @@ impl Poll for Steady {
         *reading
     }
 
-    async fn read(&self, (): &mut (), _last: Option<bool>) -> Result<bool, ReadFailure> {
+    async fn read(&self, (): &mut (), _last: impl Last<bool>) -> Result<bool, ReadFailure> {
         if self.counter.polls.fetch_add(1, Ordering::Relaxed) < self.hanging_polls {
             std::future::pending::<()>().await;
         }

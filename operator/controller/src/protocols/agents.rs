@@ -18,7 +18,7 @@ use tokio::time::timeout;
 use super::Perform;
 use crate::{
     http_client::{Connection, Connections},
-    pollers::{Poll, Repeat},
+    pollers::{Last, Poll, Repeat},
 };
 
 /// An agent answers from memory.
@@ -35,12 +35,13 @@ impl Poll for AgentsSource {
         new.nodes.len() < self.nodes.len()
             || new.volumes.len() < self.volumes.len()
             || (self.store.is_some() && new.store.is_none())
+            || (self.search.is_some() && new.answer.is_none())
     }
 
     async fn read(
         &self,
         kept: &mut Self::Kept,
-        _last: Option<AgentsReading>,
+        _last: impl Last<AgentsReading>,
     ) -> Result<AgentsReading, ReadFailure> {
         let kept = &*kept;
         let nodes = self.nodes.iter().map(|(index, address)| async move {
@@ -121,4 +122,31 @@ async fn ask<T: DeserializeOwned>(
         return Err(ReadFailure::Failed(format!("status {}", answer.status)));
     }
     serde_json::from_slice(&answer.body).map_err(|error| ReadFailure::Failed(error.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use orlop_contract::backup::{Answer, Search, StoreStatus, Target};
+
+    use super::*;
+
+    #[test]
+    fn a_backup_server_is_silent_until_it_has_answered_each_question() {
+        let search = Search {
+            id: "first".to_owned(),
+            restore: None,
+            target: Target::Latest,
+        };
+        let source = AgentsSource {
+            store: Some("backups".to_owned()),
+            search: Some((search, Password::new("secret".to_owned()))),
+            ..AgentsSource::default()
+        };
+        let mut reading = AgentsReading::default();
+        assert!(source.has_gone_silent(None, &reading));
+        reading.store = Some(StoreStatus::default());
+        assert!(source.has_gone_silent(None, &reading));
+        reading.answer = Some(Answer::Searching);
+        assert!(!source.has_gone_silent(None, &reading));
+    }
 }

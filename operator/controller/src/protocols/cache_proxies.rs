@@ -7,7 +7,7 @@ use orlop_contract::cache::{Conflict, RECENT_CONFLICTS_METRIC};
 use orlop_plan::{CacheProxiesSource, ReadFailure};
 
 use super::pods;
-use crate::pollers::Poll;
+use crate::pollers::{Last, Poll};
 
 impl Poll for CacheProxiesSource {
     type Kept = ();
@@ -20,7 +20,7 @@ impl Poll for CacheProxiesSource {
     async fn read(
         &self,
         (): &mut (),
-        _last: Option<Self::Reading>,
+        _last: impl Last<Self::Reading>,
     ) -> Result<Self::Reading, ReadFailure> {
         let ask =
             |address: &SocketAddr| pods::read(*address, "/metrics", |body| Ok(conflicts(body)));

@@ -13,7 +13,10 @@ use orlop_plan::{
 use serde_json::Value;
 use tokio::time::timeout;
 
-use crate::{http_client::Connection, pollers::Poll};
+use crate::{
+    http_client::Connection,
+    pollers::{Last, Poll},
+};
 
 /// Deadline of the checks that declare none.
 const DEADLINE: Duration = Duration::from_secs(3);
@@ -38,9 +41,9 @@ impl Poll for ChecksSource {
     async fn read(
         &self,
         (): &mut (),
-        last: Option<Self::Reading>,
+        last: impl Last<Self::Reading>,
     ) -> Result<Self::Reading, ReadFailure> {
-        let last = last.unwrap_or_default();
+        let last = last().unwrap_or_default();
         let results = run(self, &last).await;
         Ok(results.following(Some(&last)))
     }

@@ -17,7 +17,7 @@ use tokio::{
 
 use crate::{
     http_client::{connect, secure, unreachable},
-    pollers::{Poll, Repeat},
+    pollers::{Last, Poll, Repeat},
 };
 
 /// A session keeps the settings that its database and its role had at its start. After an import or a migration has
@@ -40,7 +40,7 @@ impl Poll for JobQueuesSource {
     async fn read(
         &self,
         kept: &mut Self::Kept,
-        last: Option<Self::Reading>,
+        last: impl Last<Self::Reading>,
     ) -> Result<Self::Reading, ReadFailure> {
         let is_postgres = matches!(self.question.subject, Subject::Postgres { .. });
         let is_current = |(_, opened): &(Session, Instant)| {
@@ -56,7 +56,7 @@ impl Poll for JobQueuesSource {
             *kept = Some((session, opened));
         }
         Ok(JobQueuesReading::after(
-            last,
+            last(),
             self,
             counts?,
             Timestamp::now(),

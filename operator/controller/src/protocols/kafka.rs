@@ -18,7 +18,7 @@ use tokio::time::timeout;
 use super::{Perform, Refusal};
 use crate::{
     http_client::Connection,
-    pollers::{Poll, Repeat},
+    pollers::{Last, Poll, Repeat},
 };
 
 /// The Service may still lead to an agent in a lost zone. The next attempt probably reaches the other one.
@@ -38,10 +38,10 @@ impl Poll for KafkaSource {
     async fn read(
         &self,
         (): &mut (),
-        last: Option<Self::Reading>,
+        last: impl Last<Self::Reading>,
     ) -> Result<Self::Reading, ReadFailure> {
         let state = call(self, StateRequest::PATH, &json!(self.request)).await?;
-        Ok(KafkaReading::after(last, state, Timestamp::now()))
+        Ok(KafkaReading::after(last(), state, Timestamp::now()))
     }
 }
 

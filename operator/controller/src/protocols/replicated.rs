@@ -20,7 +20,7 @@ use super::{
         nodes::{self, Asked, Connections, NODE_DEADLINE, Nodes},
     },
 };
-use crate::pollers::{Poll, Repeat};
+use crate::pollers::{Last, Poll, Repeat};
 
 impl Poll for ReplicatedSource {
     type Kept = Connections;
@@ -37,7 +37,7 @@ impl Poll for ReplicatedSource {
     async fn read(
         &self,
         kept: &mut Self::Kept,
-        _last: Option<Reading>,
+        _last: impl Last<Reading>,
     ) -> Result<Reading, ReadFailure> {
         Ok(read(self, kept).await)
     }

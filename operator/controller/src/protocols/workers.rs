@@ -8,7 +8,7 @@ use orlop_contract::worker::{STATS_PATH, WorkerStats};
 use orlop_plan::{ReadFailure, WorkersSource, worker::WorkerReading};
 
 use super::pods;
-use crate::pollers::Poll;
+use crate::pollers::{Last, Poll};
 
 /// Workers that are read in one poll. A larger pool needs several polls.
 const WORKERS_MAX: usize = 16;
@@ -24,11 +24,11 @@ impl Poll for WorkersSource {
     async fn read(
         &self,
         (): &mut (),
-        last: Option<Self::Reading>,
+        last: impl Last<Self::Reading>,
     ) -> Result<Self::Reading, ReadFailure> {
         let turn = Timestamp::now().as_second() / Self::INTERVAL.as_secs().cast_signed();
         let reading = read(self, turn.unsigned_abs()).await;
-        Ok(reading.following(last.as_ref(), Timestamp::now(), |pod| self.has(pod)))
+        Ok(reading.following(last().as_ref(), Timestamp::now(), |pod| self.has(pod)))
     }
 }
 

@@ -13,7 +13,12 @@ use orlop_plan::{Kind, Object, ObjectName, ReadFailure, Source, labels};
 
 use super::{INTERVAL, Read};
 use crate::{
-    client::call, controller::Context, key::Reader, overload::Overload, pollers::Poll, untyped,
+    client::call,
+    controller::Context,
+    key::Reader,
+    overload::Overload,
+    pollers::{Last, Poll},
+    untyped,
 };
 
 #[derive(Clone)]
@@ -73,7 +78,7 @@ impl Poll for Given {
     async fn read(
         &self,
         (): &mut (),
-        _: Option<Self::Reading>,
+        _last: impl Last<Self::Reading>,
     ) -> Result<Self::Reading, ReadFailure> {
         self.overload.has_ended().await;
         let mut versions = Vec::new();

@@ -22,7 +22,7 @@ use self::{
     state::{Configured, PRIMARY, Status},
 };
 use super::Perform;
-use crate::pollers::{Poll, Repeat};
+use crate::pollers::{Last, Poll, Repeat};
 
 /// For all questions to one node. It answers them from memory.
 const NODE_DEADLINE: Duration = Duration::from_secs(4);
@@ -45,7 +45,7 @@ impl Poll for MongoDbSource {
             || (has_routers && new.cluster.is_none())
     }
 
-    async fn read(&self, (): &mut (), _last: Option<Reading>) -> Result<Reading, ReadFailure> {
+    async fn read(&self, (): &mut (), _last: impl Last<Reading>) -> Result<Reading, ReadFailure> {
         let running = self.nodes.iter().filter_map(|node| Some((node, node.ip?)));
         let (routers, members): (Vec<_>, Vec<_>) =
             running.partition(|(node, _)| node.part == Part::Routers);

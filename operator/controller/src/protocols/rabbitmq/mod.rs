@@ -30,7 +30,7 @@ use self::definitions::Definitions;
 use super::{Perform, Refusal};
 use crate::{
     http_client::{Answer, Connection, Connections},
-    pollers::{Poll, Repeat},
+    pollers::{Last, Poll, Repeat},
 };
 
 /// Deadline of one poll or one command. It is longer than a loaded broker needs, and shorter than
@@ -51,6 +51,7 @@ impl Poll for RabbitMqSource {
     const TIMEOUT: Duration = Duration::from_secs(6);
     const REPEAT: Repeat = Repeat::OnceAtStart;
 
+    /// A node that is behind counts too. The nodes are compared by their answers, so a late one looks like that.
     fn has_gone_silent(&self, _last: Option<&BrokerReading>, new: &BrokerReading) -> bool {
         let cluster = new.cluster.as_ref();
         cluster.map_or(0, |cluster| cluster.in_sync.len()) < self.nodes.len()
@@ -64,9 +65,9 @@ impl Poll for RabbitMqSource {
     async fn read(
         &self,
         kept: &mut Self::Kept,
-        last: Option<Self::Reading>,
+        last: impl Last<Self::Reading>,
     ) -> Result<Self::Reading, ReadFailure> {
-        let last = last.unwrap_or_default();
+        let last = last().unwrap_or_default();
         let mut reading = if self.external.is_some() {
             within(external::read(self, kept)).await?
         } else if self.nodes.is_empty() {

@@ -27,7 +27,7 @@ use self::{
     nodes::{Asked, Connections, NODE_DEADLINE},
 };
 use super::Perform;
-use crate::pollers::{Poll, Repeat};
+use crate::pollers::{Last, Poll, Repeat};
 
 /// Error of a command.
 #[derive(Debug, Error)]
@@ -71,7 +71,7 @@ impl Poll for ValkeySource {
     async fn read(
         &self,
         kept: &mut Self::Kept,
-        _last: Option<Self::Reading>,
+        _last: impl Last<Self::Reading>,
     ) -> Result<Self::Reading, ReadFailure> {
         Ok(read(self, kept).await)
     }
