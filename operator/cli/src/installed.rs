@@ -1,6 +1,9 @@
 //! The installed operator, and the settings that the chart passes to it.
 
-use k8s_openapi::api::{apps::v1::Deployment, core::v1::Container};
+use k8s_openapi::api::{
+    apps::v1::Deployment,
+    core::v1::{Container, Pod},
+};
 use orlop_plan::labels;
 
 /// Name of the operator's container. A service mesh may add others to its pod.
@@ -27,6 +30,13 @@ pub(crate) fn additional<'a>(operators: &'a [Deployment], name: &str) -> Option<
 /// The name of an additional operator, or `None` for a main one.
 pub(crate) fn own_name(operator: &Deployment) -> Option<&str> {
     options(operator, OWN_NAME).pop()
+}
+
+/// Whether this pod of a main operator leaves the namespaces of the additional operator `name` alone.
+pub(crate) fn knows_additional(pod: &Pod, name: &str) -> bool {
+    let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
+    let mut arguments = containers.flat_map(|container| &container.args).flatten();
+    arguments.any(|argument| argument.strip_prefix("--additional-operator=") == Some(name))
 }
 
 /// The main operator that watches the namespace. Its additional operators have the same settings.

@@ -220,7 +220,7 @@ impl Facts {
 }
 
 /// A namespace may have several operators, each from its own release of the chart.
-fn is_of(pod: &Pod, operator: &Deployment) -> bool {
+pub(super) fn is_of(pod: &Pod, operator: &Deployment) -> bool {
     let specs = operator.spec.iter();
     let mut selected = specs.flat_map(|spec| &spec.selector.match_labels).flatten();
     pod.metadata.namespace == operator.metadata.namespace

@@ -6,10 +6,10 @@ use k8s_openapi::api::{apps::v1::Deployment, core::v1::Node};
 use kube::ResourceExt as _;
 use orlop_plan::labels::SERVED_BY;
 
-use super::{Facts, Finding};
+use super::{Facts, Finding, facts::is_of};
 use crate::{
     args::REGISTRY,
-    installed::{container, variable},
+    installed::{container, knows_additional, own_name, variable},
 };
 
 const SET_REGISTRY: &str =
@@ -36,6 +36,7 @@ pub(super) fn findings(facts: &Facts) -> Vec<Finding> {
             format!("add that name to `operator.additional` of the chart, or correct the label {SERVED_BY} of the namespace"),
         ));
     }
+    findings.extend(overlap(facts, &together));
     if facts.is_openshift && variable(operator, "ORLOP_ASSIGNED_USERS") != Some("true") {
         findings.push(Finding::warning(
             "operator",
@@ -52,6 +53,33 @@ pub(super) fn findings(facts: &Facts) -> Vec<Finding> {
     }
     findings.extend(images(operator, facts));
     findings
+}
+
+/// The main operator learns of an additional one at its start. Until its rollout has ended, both have the namespace.
+fn overlap(facts: &Facts, operators: &[Deployment]) -> Option<Finding> {
+    let name = own_name(facts.additional_operator()?)?;
+    let main = operators
+        .iter()
+        .find(|operator| own_name(operator).is_none())?;
+    let pods = facts.pods.iter().filter(|pod| is_of(pod, main));
+    let mut running = pods.filter(|pod| {
+        let phase = pod
+            .status
+            .as_ref()
+            .and_then(|status| status.phase.as_deref());
+        phase == Some("Running") && pod.metadata.deletion_timestamp.is_none()
+    });
+    let pod = running.find(|pod| !knows_additional(pod, name))?.name_any();
+    let (main, namespace) = (main.name_any(), main.namespace().unwrap_or_default());
+    Some(Finding::warning(
+        "operator",
+        format!(
+            "two operators may have the namespace, because the pod {pod} is older than the operator '{name}'"
+        ),
+        format!(
+            "finish the rollout of the main operator, which may be paused: `kubectl describe --namespace {namespace} deployment/{main}`"
+        ),
+    ))
 }
 
 fn absent(others: &[Deployment], facts: &Facts) -> Finding {

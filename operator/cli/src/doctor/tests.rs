@@ -231,6 +231,37 @@ fn the_label_of_the_namespace_names_its_operator() {
 }
 
 #[test]
+fn a_running_pod_of_the_main_operator_that_lacks_the_additional_one_is_found() {
+    let with_pod = |facts: &mut Facts, known: &str, phase: &str| {
+        add_second_operator(facts, Some("second"), None);
+        let container =
+            json!({"name": "operator", "args": [format!("--additional-operator={known}")]});
+        facts.pods = all([json!({
+            "metadata": {"name": "orlop-operator-a", "namespace": "orlop-system"},
+            "spec": {"containers": [container]},
+            "status": {"phase": phase},
+        })]);
+    };
+    assert_finds(
+        |facts| with_pod(facts, "other", "Running"),
+        Severity::Warning,
+        [
+            "the pod orlop-operator-a is older",
+            "deployment/orlop-operator`",
+        ],
+    );
+    for (known, phase) in [("second", "Running"), ("other", "Failed")] {
+        let mut facts = healthy();
+        with_pod(&mut facts, known, phase);
+        let found = findings(&facts);
+        assert!(
+            found.iter().all(|finding| finding.severity == Severity::Ok),
+            "{found:#?}"
+        );
+    }
+}
+
+#[test]
 fn each_stopped_operator_of_the_release_is_found_from_every_namespace() {
     for label in [None, Some("second")] {
         for (position, name) in ["orlop-operator-second", "orlop-operator"]
