@@ -239,7 +239,7 @@ impl Poll for Scripted {
     fn read(
         &self,
         (): &mut (),
-        _last: Option<bool>,
+        _last: impl Last<bool>,
     ) -> impl Future<Output = Result<bool, ReadFailure>> {
         let polls = self.0.polls.fetch_add(1, Ordering::Relaxed);
         let answers = self.1.get(usize::try_from(polls).unwrap()) == Some(&true);
