@@ -505,10 +505,12 @@ fn a_stream_that_cannot_be_copied_holds_up_only_a_shrink() {
 #[test]
 fn an_old_version_does_not_grow() {
     let mut world = World::new(0, 0);
-    world.simulation.server.version = "3.13.7".to_owned();
+    world.simulation.server.version = "4.1.7".to_owned();
     world.observe();
     world.resize(3).step();
-    assert_eq!(world.simulation.ready().0, Reason::ResizeBlocked);
+    let (reason, message) = world.simulation.ready();
+    assert_eq!(reason, Reason::ResizeBlocked);
+    assert!(message.contains("one minor version at a time"), "{message}");
     assert_eq!(world.simulation.stateful_sets(), ["hold"]);
 }
 

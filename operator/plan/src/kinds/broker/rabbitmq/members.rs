@@ -212,10 +212,10 @@ impl Members {
             .map_while(|part| part.parse::<u32>().ok());
         if version.lt(VERSION_MIN) {
             let cause = format!("RabbitMQ {} is too old for a cluster", reading.version);
-            return Step::Blocked(
-                cause,
-                Fix::change("image", "set an `image` with version 4.3 or newer"),
-            );
+            // RabbitMQ 4.3 only supports an upgrade from 4.2, and only with all feature flags enabled.
+            let fix = "upgrade `image` to 4.3 or newer, one minor version at a time, and run \
+                       `rabbitmqctl enable_feature_flag all` in the pod before each step";
+            return Step::Blocked(cause, Fix::change("image", fix));
         }
         Step::Record(Self {
             count: self.count + 1,
