@@ -35,8 +35,7 @@ pub(crate) fn own_name(operator: &Deployment) -> Option<&str> {
 /// Whether this pod of a main operator leaves the namespaces of the additional operator `name` alone.
 pub(crate) fn knows_additional(pod: &Pod, name: &str) -> bool {
     let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
-    let mut arguments = containers.flat_map(|container| &container.args).flatten();
-    arguments.any(|argument| argument.strip_prefix("--additional-operator=") == Some(name))
+    values(containers, "--additional-operator=").contains(&name)
 }
 
 /// The main operator that watches the namespace. Its additional operators have the same settings.
@@ -50,11 +49,13 @@ pub(crate) fn watching<'a>(operators: &'a [Deployment], namespace: &str) -> Opti
 
 /// The values of all arguments with this prefix, such as `--cluster-domain=`.
 pub(crate) fn options<'a>(operator: &'a Deployment, prefix: &str) -> Vec<&'a str> {
-    let arguments = container(operator)
-        .into_iter()
-        .flat_map(|it| &it.args)
-        .flatten();
-    arguments.filter_map(|it| it.strip_prefix(prefix)).collect()
+    values(container(operator).into_iter(), prefix)
+}
+
+fn values<'a>(containers: impl Iterator<Item = &'a Container>, prefix: &str) -> Vec<&'a str> {
+    let arguments = containers.flat_map(|container| &container.args).flatten();
+    let values = arguments.filter_map(|argument| argument.strip_prefix(prefix));
+    values.collect()
 }
 
 /// The value of an environment variable.

@@ -51,7 +51,7 @@ impl Poll for RabbitMqSource {
     const TIMEOUT: Duration = Duration::from_secs(6);
     const REPEAT: Repeat = Repeat::OnceAtStart;
 
-    /// A node that is behind counts too. The nodes are compared by their answers, so a late one looks like that.
+    /// A node whose queues are behind counts too, because `in_sync` lacks it just as it lacks a silent one.
     fn has_gone_silent(&self, _last: Option<&BrokerReading>, new: &BrokerReading) -> bool {
         let cluster = new.cluster.as_ref();
         cluster.map_or(0, |cluster| cluster.in_sync.len()) < self.nodes.len()
