@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::addresses::Family;
 use super::files::remove_if_present;
 use super::layout::{Layout, Node};
-use super::{cgroup, mounts, network, process};
+use super::{cgroup, device_socket, mounts, network, process};
 use crate::command::output;
 use crate::folder::{self, list};
 
@@ -18,8 +18,6 @@ const LIMIT: Duration = Duration::from_secs(10);
 const LOG_LINKS: &str = "/var/log/containers";
 /// The library of the network plugins writes its results here. The path is not configurable.
 const NETWORK_RESULTS: &str = "/var/lib/cni/results";
-/// The kubelet waits for device plugins here. The path is not configurable.
-const DEVICE_SOCKET: &str = "/var/lib/kubelet/device-plugins/kubelet.sock";
 /// Directories that components create. `down` removes them if they are empty.
 const EMPTY_DIRECTORIES: [&str; 5] = [
     LOG_LINKS,
@@ -116,7 +114,7 @@ fn files_elsewhere(layout: &Layout) -> anyhow::Result<Vec<PathBuf>> {
             found.push(result);
         }
     }
-    let socket = PathBuf::from(DEVICE_SOCKET);
+    let socket = PathBuf::from(device_socket::PATH);
     // A kubelet that does not belong to the cluster would accept the connection.
     if socket.exists() && UnixStream::connect(&socket).is_err() {
         found.push(socket);

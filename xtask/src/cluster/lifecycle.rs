@@ -14,7 +14,8 @@ use super::liveness::{self, while_all_run};
 use super::process::{self, Program};
 use super::record::{self, Record};
 use super::{
-    bootstrap, cgroup, images, leftovers, mounts, network, packages, pki, registry, sysctl,
+    bootstrap, cgroup, device_socket, images, leftovers, mounts, network, packages, pki, registry,
+    sysctl,
 };
 use crate::command::wait_until;
 use crate::parallel::both;
@@ -194,8 +195,12 @@ fn start_nodes(
     images::import_pause(layout, progress)?;
     progress.step("start the nodes", || {
         for node in like.nodes() {
-            ensure_running(layout, &components.kubelet(node)?)?;
+            let kubelet = components.kubelet(node)?;
+            ensure_running(layout, &kubelet)?;
             ensure_running(layout, &components.kube_proxy(node)?)?;
+            while_all_run(layout, |layout| {
+                device_socket::wait_until_bound(layout, &kubelet.name)
+            })?;
         }
         while_all_run(layout, |it| bootstrap::wait_for_registration(it, like))?;
         for node in like.nodes() {

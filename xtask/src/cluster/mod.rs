@@ -6,6 +6,7 @@ mod bootstrap;
 mod cgroup;
 mod components;
 mod config;
+mod device_socket;
 mod evidence;
 mod files;
 pub(crate) mod images;
