@@ -250,6 +250,13 @@ fn a_server_that_the_operator_cannot_read_does_not_look_empty() {
         (simulation.replicas(), simulation.ready().1),
         (Some(1), Reason::StatisticsMissing)
     );
+
+    // A restarted operator has not polled yet, and writes nothing.
+    let before = simulation.pool.status.clone().unwrap();
+    simulation.observed.snapshots = orlop_plan::Snapshots::default();
+    assert_eq!(simulation.pass().status, before);
+    assert_eq!(before.effective.unwrap().min, 1);
+    assert_eq!(simulation.answers(&counts(0, 0), 120), 0);
 }
 
 #[test]

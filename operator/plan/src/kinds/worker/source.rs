@@ -163,8 +163,10 @@ pub(super) fn size(
     let most = partitions
         .filter(|_| pool.group.is_some())
         .unwrap_or(u32::MAX);
-    let least =
-        u32::from(polled.is_some_and(|polled| needs_one_worker(pool, polled, observed, now)));
+    // It also keeps the one worker of a source that it could not read.
+    let least = u32::from(polled.map_or(pool.keeps_a_worker, |polled| {
+        needs_one_worker(pool, polled, observed, now)
+    }));
     match &pool.size {
         Size::Fixed(replicas) => Size::Fixed(most.min(*replicas)),
         Size::Scaled(policy) => Size::Scaled(ScalingPolicy {

@@ -58,6 +58,8 @@ pub struct ValidatedPool {
     pub(super) is_idle: bool,
     /// Largest number of workers in the status.
     pub(super) recorded_max: Option<u32>,
+    /// Whether the status of this generation has a minimum of at least one worker.
+    pub(super) keeps_a_worker: bool,
     /// Command in the annotation of the object.
     pub(super) command: Option<String>,
     pub(super) cluster_domain: String,
@@ -125,6 +127,10 @@ pub(super) fn validate(object: &WorkerPool, settings: &Settings) -> Result<Valid
     let annotations = object.metadata.annotations.as_ref();
     let command = annotations.and_then(|annotations| annotations.get(release::COMMAND));
     let scaling = object.status.as_ref().and_then(|it| it.scaling.as_ref());
+    let is_status_current = object
+        .status
+        .as_ref()
+        .is_some_and(|status| status.observed_generation == object.metadata.generation);
     Ok(ValidatedPool {
         group,
         identity,
@@ -153,6 +159,7 @@ pub(super) fn validate(object: &WorkerPool, settings: &Settings) -> Result<Valid
             .map_or_default(|status| status.record.clone()),
         is_idle: scaling.is_some_and(|scaling| scaling.desired == 0),
         recorded_max: effective.and_then(|it| it.max.try_into().ok()),
+        keeps_a_worker: is_status_current && effective.is_some_and(|effective| effective.min > 0),
         command: command.cloned(),
         cluster_domain: settings.cluster_domain.clone(),
     })
