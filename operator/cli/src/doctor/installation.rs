@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use k8s_openapi::api::{apps::v1::Deployment, core::v1::Node};
+use k8s_openapi::api::{
+    apps::v1::Deployment,
+    core::v1::{Node, Pod},
+};
 use kube::ResourceExt as _;
 use orlop_plan::labels::SERVED_BY;
 
@@ -27,16 +30,7 @@ pub(super) fn findings(facts: &Facts) -> Vec<Finding> {
     let others = together.iter().filter(|other| *other != operator);
     let failing = others.map(state).filter(|finding| finding.fix.is_some());
     let mut findings: Vec<_> = [state(operator)].into_iter().chain(failing).collect();
-    if let Some(name) = &facts.served_by
-        && facts.additional_operator().is_none()
-    {
-        findings.push(Finding::warning(
-            "operator",
-            format!("the namespace asks for the operator '{name}', which is not installed, so the main one has it"),
-            format!("add that name to `operator.additional` of the chart, or correct the label {SERVED_BY} of the namespace"),
-        ));
-    }
-    findings.extend(overlap(facts, &together));
+    findings.extend(namespace_label(facts, &together));
     if facts.is_openshift && variable(operator, "ORLOP_ASSIGNED_USERS") != Some("true") {
         findings.push(Finding::warning(
             "operator",
@@ -55,31 +49,54 @@ pub(super) fn findings(facts: &Facts) -> Vec<Finding> {
     findings
 }
 
-/// The main operator learns of an additional one at its start. Until its rollout has ended, both have the namespace.
-fn overlap(facts: &Facts, operators: &[Deployment]) -> Option<Finding> {
-    let name = own_name(facts.additional_operator()?)?;
+/// Checks that exactly one operator has a namespace whose label names an additional one.
+///
+/// The main operator reads the names of the additional ones at its start. Until its rollout has ended,
+/// it still has the namespaces of a new one, and still leaves those of a removed one alone.
+fn namespace_label(facts: &Facts, operators: &[Deployment]) -> Option<Finding> {
+    let name = facts.served_by.as_deref()?;
     let main = operators
         .iter()
         .find(|operator| own_name(operator).is_none())?;
-    let pods = facts.pods.iter().filter(|pod| is_of(pod, main));
-    let mut running = pods.filter(|pod| {
-        let phase = pod
-            .status
-            .as_ref()
-            .and_then(|status| status.phase.as_deref());
-        phase == Some("Running") && pod.metadata.deletion_timestamp.is_none()
-    });
-    let pod = running.find(|pod| !knows_additional(pod, name))?.name_any();
-    let (main, namespace) = (main.name_any(), main.namespace().unwrap_or_default());
-    Some(Finding::warning(
-        "operator",
-        format!(
-            "two operators may have the namespace, because the pod {pod} is older than the operator '{name}'"
+    let is_installed = facts.additional_operator().is_some();
+    let mut pods = facts.pods.iter().filter(|pod| is_of(pod, main));
+    let outdated = pods.find(|pod| may_lead(pod) && knows_additional(pod, name) != is_installed);
+    let finish_rollout = format!(
+        "finish the rollout of the main operator, which may be paused: `kubectl describe --namespace {} deployment/{}`",
+        main.namespace().unwrap_or_default(),
+        main.name_any()
+    );
+    let (text, fix) = match (is_installed, outdated.map(Pod::name_any)) {
+        (true, None) => return None,
+        (true, Some(pod)) => (
+            format!(
+                "two operators may have the namespace, because the pod {pod} is older than the operator '{name}'"
+            ),
+            finish_rollout,
         ),
-        format!(
-            "finish the rollout of the main operator, which may be paused: `kubectl describe --namespace {namespace} deployment/{main}`"
+        (false, Some(pod)) => (
+            format!(
+                "the namespace may have no operator, because the pod {pod} leaves it to '{name}', which is not installed"
+            ),
+            format!("remove the label {SERVED_BY} from the namespace, or {finish_rollout}"),
         ),
-    ))
+        (false, None) => (
+            format!(
+                "the namespace asks for the operator '{name}', which is not installed, so the main one has it"
+            ),
+            format!(
+                "add that name to `operator.additional` of the chart, or correct the label {SERVED_BY} of the namespace"
+            ),
+        ),
+    };
+    Some(Finding::warning("operator", text, fix))
+}
+
+/// A pod whose container is restarting counts too, because it returns with the same arguments.
+fn may_lead(pod: &Pod) -> bool {
+    let status = pod.status.as_ref();
+    let phase = status.and_then(|status| status.phase.as_deref());
+    phase == Some("Running") && pod.metadata.deletion_timestamp.is_none()
 }
 
 fn absent(others: &[Deployment], facts: &Facts) -> Finding {

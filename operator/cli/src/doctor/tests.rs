@@ -231,7 +231,7 @@ fn the_label_of_the_namespace_names_its_operator() {
 }
 
 #[test]
-fn a_running_pod_of_the_main_operator_that_lacks_the_additional_one_is_found() {
+fn a_running_pod_of_the_main_operator_with_an_outdated_list_of_the_others_is_found() {
     let with_pod = |facts: &mut Facts, known: &str, phase: &str| {
         add_second_operator(facts, Some("second"), None);
         let container =
@@ -249,6 +249,14 @@ fn a_running_pod_of_the_main_operator_that_lacks_the_additional_one_is_found() {
             "the pod orlop-operator-a is older",
             "deployment/orlop-operator`",
         ],
+    );
+    assert_finds(
+        |facts| {
+            with_pod(facts, "removed", "Running");
+            facts.served_by = Some("removed".to_owned());
+        },
+        Severity::Warning,
+        ["may have no operator", "remove the label"],
     );
     for (known, phase) in [("second", "Running"), ("other", "Failed")] {
         let mut facts = healthy();
