@@ -159,6 +159,8 @@ impl Database {
     /// # Errors
     /// When this takes too long.
     pub async fn has_quorum(&self, standbys: usize) -> Result<()> {
+        // The voters of a lost primary stay recorded until a standby has taken over.
+        self.primary().await?;
         let name = format!("{}-patroni-sync", self.name);
         eventually(WAIT_MAX, "all standbys confirm commits", async || {
             let ready: Vec<_> = self
