@@ -23,6 +23,10 @@ jobs:
     - uses: actions/checkout@v5
       with:
         persist-credentials: false
+    # It installs MongoDB's tools into the image for backups.
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
     - run: apt-get update && apt-get install -y --no-install-recommends jq
     - run: cargo xtask images
     - run: .github/scripts/collect.sh target/images/images.json dist
