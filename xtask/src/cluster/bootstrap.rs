@@ -24,7 +24,7 @@ const FIRST_ID: &str = "1000680000";
 
 const REQUEST_LIMIT: Duration = Duration::from_secs(30);
 /// Nodes need 12 s on two idle cores, and much longer if they are busy.
-const READY_LIMIT: Duration = Duration::from_mins(3);
+pub(super) const READY_LIMIT: Duration = Duration::from_mins(3);
 
 /// Waits until the API server reports that all its parts are ready.
 pub(crate) fn wait_for_apiserver(layout: &Layout) -> anyhow::Result<()> {

@@ -6,24 +6,21 @@
 //! That the last one keeps the path does no harm, because the cluster has no device plugins.
 
 use std::fs;
-use std::time::Duration;
 
 use anyhow::Context as _;
 
+use super::bootstrap::READY_LIMIT;
 use super::layout::Layout;
 use super::record;
 use crate::command::wait_until;
 
 pub(super) const PATH: &str = "/var/lib/kubelet/device-plugins/kubelet.sock";
 
-/// A kubelet needs a second on idle cores, and much longer if they are busy.
-const LIMIT: Duration = Duration::from_mins(3);
-
 /// Waits until the component with this name has bound the socket.
 pub(super) fn wait_until_bound(layout: &Layout, kubelet: &str) -> anyhow::Result<()> {
     let record = record::read(&layout.run(), kubelet)?;
     let pid = record.context("the kubelet has no record")?.pid;
-    wait_until(&format!("the start of {kubelet}"), LIMIT, || {
+    wait_until(&format!("the start of {kubelet}"), READY_LIMIT, || {
         // This table has only the sockets of the node's network namespace. A socket stays in it
         // after another kubelet has removed its file.
         let sockets = fs::read_to_string(format!("/proc/{pid}/net/unix"))?;

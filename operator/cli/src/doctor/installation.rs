@@ -49,7 +49,7 @@ pub(super) fn findings(facts: &Facts) -> Vec<Finding> {
     findings
 }
 
-/// Checks that exactly one operator has a namespace whose label names an additional one.
+/// If the label of the namespace names an additional operator, checks that only this one serves it.
 ///
 /// The main operator reads the names of the additional ones at its start. Until its rollout has ended,
 /// it still has the namespaces of a new one, and still leaves those of a removed one alone.

@@ -163,7 +163,7 @@ pub(super) fn size(
     let most = partitions
         .filter(|_| pool.group.is_some())
         .unwrap_or(u32::MAX);
-    // It also keeps the one worker of a source that it could not read.
+    // Until its first poll, a restarted operator keeps the one worker of a source that could not be read.
     let least = u32::from(polled.map_or(pool.keeps_a_worker, |polled| {
         needs_one_worker(pool, polled, observed, now)
     }));
